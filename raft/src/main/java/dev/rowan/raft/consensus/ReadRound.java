@@ -14,9 +14,22 @@ import java.util.function.LongFunction;
  * If a majority is, no other leader was elected before the read began. So the commit index covers
  * every entry that was acknowledged by then. This needs no clock.
  *
+ * <p>A follower that wants the index sends its term along, which answers the question in advance.
+ * So the leader of three voters asks nobody.
+ *
  * <p>Any thread; nothing waits.
  */
 public final class ReadRound {
+  /**
+   * The member that wants the index.
+   *
+   * @param term in which it followed this leader after its reads had begun; 0 if that isn't known
+   */
+  public record Reader(long id, long term) {
+    /** A reader that confirms nothing. */
+    public static final Reader UNKNOWN = new Reader(0, 0);
+  }
+
   private ReadRound() {}
 
   /**
@@ -26,9 +39,12 @@ public final class ReadRound {
    * @param ask gets the answer of another voter, from {@link #confirm}
    */
   public static CompletableFuture<Long> index(
-      long self, RaftView view, LongFunction<CompletableFuture<Long>> ask) {
+      long self, RaftView view, Reader reader, LongFunction<CompletableFuture<Long>> ask) {
     Set<Long> yes = ConcurrentHashMap.newKeySet();
     yes.add(self);
+    if (reader.term == view.term()) {
+      yes.add(reader.id);
+    }
     if (view.members().majority(yes::contains)) {
       return CompletableFuture.completedFuture(view.commitIndex());
     }

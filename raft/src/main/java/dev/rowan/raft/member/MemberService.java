@@ -11,6 +11,7 @@ import dev.rowan.proto.raftpb.VoteRequest;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.consensus.Leader;
 import dev.rowan.raft.consensus.Raft;
+import dev.rowan.raft.consensus.ReadRound;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
@@ -76,12 +77,15 @@ final class MemberService implements PeerService {
       case Frame.STREAM ->
           oneWay(streams.begin(body.readLong(), body.readLong(), body.readLong()), refusal);
       case Frame.PROPOSE -> oneWay(streams.accept(bytes(body)), refusal);
-      case Frame.READ_INDEX -> reads.lead().thenApply(Payload::ofLongs);
+      case Frame.READ_INDEX -> reads.lead(reader(from, body)).thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> longs(reads.confirm(body.readLong(), from));
       case Frame.CHANGE -> changes.lead(MemberChanges.Change.read(body));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
       // A leader that was deposed may not know of the member yet.
-      case Frame.MEMBER -> reads.lead().thenApply(index -> Payload.ofLongs(removed(from) ? 1 : 0));
+      case Frame.MEMBER ->
+          reads
+              .lead(ReadRound.Reader.UNKNOWN)
+              .thenApply(index -> Payload.ofLongs(removed(from) ? 1 : 0));
       case Frame.LEADERLESS -> longs(earlyElection.withoutLeader(body.readLong(), body.readLong()));
       case Frame.SNAPSHOT_OPEN -> snapshots.open(from).thenApplyAsync(this::withMembers, thread);
       case Frame.SNAPSHOT_READ -> snapshots.read(from, body.readLong(), body.readLong());
@@ -93,6 +97,13 @@ final class MemberService implements PeerService {
       default ->
           throw new PeerError(PeerError.Code.FAILED, "this version of Rowan doesn't know the call");
     };
+  }
+
+  /** Members of version 0.1 send no term. */
+  private static ReadRound.Reader reader(long from, ByteBuf body) {
+    return body.isReadable()
+        ? new ReadRound.Reader(from, body.readLong())
+        : ReadRound.Reader.UNKNOWN;
   }
 
   private Payload withMembers(SnapshotFiles.Opened opened) {

@@ -77,25 +77,31 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private void attempt(CompletableFuture<Long> index, long deadlineNanos) {
-    long leader = leadership.leaderId();
-    CompletableFuture<Long> answer =
-        leader == 0
-            ? refused("no leader is known")
-            : leader == leadership.memberId()
-                ? lead()
-                : links.call(leader, Frame.READ_INDEX, Payload.EMPTY, round, ByteBuf::readLong);
     var _ =
-        answer.whenComplete((known, thrown) -> {
-          if (thrown == null) {
-            index.complete(known);
-          } else if (System.nanoTime() - deadlineNanos >= 0) {
-            index.completeExceptionally(
-                new RaftException.NoLeader(
-                    "no leader answered in time: " + PeerError.of(thrown).getMessage()));
-          } else {
-            retry(index, deadlineNanos);
-          }
-        });
+        askLeader()
+            .whenComplete((known, thrown) -> {
+              if (thrown == null) {
+                index.complete(known);
+              } else if (System.nanoTime() - deadlineNanos >= 0) {
+                index.completeExceptionally(
+                    new RaftException.NoLeader(
+                        "no leader answered in time: " + PeerError.of(thrown).getMessage()));
+              } else {
+                retry(index, deadlineNanos);
+              }
+            });
+  }
+
+  private CompletableFuture<Long> askLeader() {
+    RaftView view = leadership.view();
+    long leader = view.leaderId();
+    if (leader == 0) {
+      return refused("no leader is known");
+    }
+    return leader == leadership.memberId()
+        ? lead(ReadRound.Reader.UNKNOWN)
+        : links.call(
+            leader, Frame.READ_INDEX, Payload.ofLongs(view.term()), round, ByteBuf::readLong);
   }
 
   private void retry(CompletableFuture<Long> index, long deadlineNanos) {
@@ -108,7 +114,7 @@ final class ReadIndex implements AutoCloseable {
   }
 
   /** Answers as the leader, for any member. Fails if a majority doesn't confirm the leadership. */
-  CompletableFuture<Long> lead() {
+  CompletableFuture<Long> lead(ReadRound.Reader reader) {
     RaftView view = leadership.view();
     if (!leadership.leadsReady(view)) {
       return refused("this member doesn't lead");
@@ -116,6 +122,7 @@ final class ReadIndex implements AutoCloseable {
     return ReadRound.index(
             leadership.memberId(),
             view,
+            reader,
             other ->
                 links.call(
                     other, Frame.CONFIRM, Payload.ofLongs(view.term()), round, ByteBuf::readLong))

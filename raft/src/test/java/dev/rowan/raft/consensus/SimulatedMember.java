@@ -209,10 +209,11 @@ final class SimulatedMember implements Surroundings.Events, Messenger {
           if (leader == 0) {
             return;
           }
+          var reader = new ReadRound.Reader(id, raft().view().term());
           CompletableFuture<Long> index =
               leader == id
-                  ? readIndex()
-                  : simulation.network().call(this, leader, false, SimulatedMember::readIndex);
+                  ? readIndex(ReadRound.Reader.UNKNOWN)
+                  : simulation.network().call(this, leader, false, to -> to.readIndex(reader));
           var _ =
               index
                   .thenAccept(found -> simulation.history().read(found, known))
@@ -225,7 +226,7 @@ final class SimulatedMember implements Surroundings.Events, Messenger {
         });
   }
 
-  private CompletableFuture<Long> readIndex() {
+  private CompletableFuture<Long> readIndex(ReadRound.Reader reader) {
     RaftView view = raft().view();
     if (!view.leads() || position.index() < view.leadsFrom()) {
       return CompletableFuture.failedFuture(new IllegalStateException("no leader"));
@@ -233,6 +234,7 @@ final class SimulatedMember implements Surroundings.Events, Messenger {
     return ReadRound.index(
         id,
         view,
+        reader,
         other ->
             simulation
                 .network()
