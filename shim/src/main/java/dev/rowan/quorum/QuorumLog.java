@@ -221,7 +221,7 @@ public final class QuorumLog implements RevisionLog {
 
   private <T> T await(CompletableFuture<T> asked, String doing) throws LogException {
     try {
-      return asked.get(patience.multipliedBy(2).toNanos(), TimeUnit.NANOSECONDS);
+      return asked.get(2 * patience.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       throw interrupted(doing, e);
     } catch (TimeoutException e) {

@@ -69,21 +69,29 @@ final class RecentBatches {
    * @return null if the batches don't reach back that far, or have more rows than wanted
    */
   @Nullable Changes since(Head known, Head now, int rowsMax) {
+    Deque<Batch> following = after(known);
     List<LogRow> rows = new ArrayList<>();
     Map<MetaId, MetaRow> meta = new HashMap<>();
-    boolean follows = false;
-    for (Batch batch : batches) {
-      follows |=
-          batch.expectedPosition() == known.position() && batch.expectedToken() == known.token();
-      if (follows) {
-        rows.addAll(batch.rows());
-        batch.meta().forEach(row -> meta.put(new MetaId(row.bucket(), row.id()), row));
-      }
+    for (Batch batch : following) {
+      rows.addAll(batch.rows());
+      batch.meta().forEach(row -> meta.put(new MetaId(row.bucket(), row.id()), row));
     }
-    if (!follows || rows.size() > rowsMax) {
+    if (following.isEmpty() || rows.size() > rowsMax) {
       return null;
     }
     return new Changes(now, rows, List.copyOf(meta.values()), false);
+  }
+
+  /** The batches after a head, usually the newest one alone. Empty if the first one is missing. */
+  private Deque<Batch> after(Head known) {
+    Deque<Batch> following = new ArrayDeque<>();
+    for (Batch batch : batches.reversed()) {
+      following.addFirst(batch);
+      if (known.precedes(batch)) {
+        return following;
+      }
+    }
+    return new ArrayDeque<>();
   }
 
   private record MetaId(String bucket, ByteString id) {}

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.LongPredicate;
-import java.util.stream.LongStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -50,28 +50,31 @@ public record Configuration(long index, List<Peer> peers, List<Peer> before, int
 
   /** The ids of all other members, old ones included. */
   public List<Long> others(long self) {
-    return all().stream().map(Peer::id).filter(id -> id != self).distinct().toList();
+    return ids(peer -> peer.id() != self);
   }
 
   /** The ids of all other voters, old ones included. */
   public List<Long> otherVoters(long self) {
-    return LongStream.concat(voters(peers), voters(before))
-        .filter(id -> id != self)
-        .distinct()
-        .boxed()
-        .toList();
+    return ids(peer -> peer.id() != self && peer.role() == Peer.Role.VOTER);
   }
 
-  private static LongStream voters(List<Peer> among) {
-    return among.stream().filter(peer -> peer.role() == Peer.Role.VOTER).mapToLong(Peer::id);
+  /** Without streams, since a leader asks several times for each entry. */
+  private List<Long> ids(Predicate<Peer> wanted) {
+    List<Long> ids = new ArrayList<>();
+    for (Peer peer : changing() ? all() : peers) {
+      if (wanted.test(peer) && !ids.contains(peer.id())) {
+        ids.add(peer.id());
+      }
+    }
+    return ids;
   }
 
   public boolean member(long id) {
-    return all().stream().anyMatch(peer -> peer.id() == id);
+    return !ids(peer -> peer.id() == id).isEmpty();
   }
 
   public boolean voter(long id) {
-    return LongStream.concat(voters(peers), voters(before)).anyMatch(voter -> voter == id);
+    return !ids(peer -> peer.id() == id && peer.role() == Peer.Role.VOTER).isEmpty();
   }
 
   /** Whether these members are a majority of the voters; of the old ones, too, during a change. */

@@ -26,6 +26,9 @@ public final class Membership {
 
   private volatile MemberList memberList = MemberList.first(List.of());
 
+  /** The list as it is stored. Each batch needs it. */
+  private volatile ByteString bytes = memberList.toProto().toByteString();
+
   /** Waiting proposers of this member, by the token of their change. */
   private final Map<Long, CompletableFuture<MemberList.Outcome>> proposed =
       new ConcurrentHashMap<>();
@@ -48,13 +51,18 @@ public final class Membership {
    * @param stored from {@link #toBytes}
    */
   public void load(ByteString stored) throws InvalidProtocolBufferException {
-    memberList = MemberList.of(Members.parseFrom(stored));
+    set(MemberList.of(Members.parseFrom(stored)));
     listeners.forEach(Runnable::run);
+  }
+
+  private void set(MemberList newest) {
+    bytes = newest.toProto().toByteString();
+    memberList = newest;
   }
 
   /** The list to store; empty until the cluster has begun. */
   public ByteString toBytes() {
-    return memberList.toProto().toByteString();
+    return bytes;
   }
 
   /**
@@ -65,7 +73,7 @@ public final class Membership {
    */
   public void apply(MemberChange change) {
     MemberList.Outcome outcome = memberList.decide(change);
-    memberList = outcome.memberList();
+    set(outcome.memberList());
     CompletableFuture<MemberList.Outcome> waiting = proposed.get(change.getToken());
     if (waiting != null) {
       waiting.complete(outcome);
