@@ -62,6 +62,12 @@ final class DatabaseFile implements AutoCloseable {
    */
   private static final long CHECK_BYTES_MAX = 256 << 20;
 
+  /**
+   * Free space below which a disk lacks space, 256 MiB. A quorum's member ends if it finds none, so
+   * this must last from one call of {@link MemberFile#lacksSpace} to the next.
+   */
+  static final long FREE_BYTES_MIN = 256 << 20;
+
   private final Path path;
   private final FileLock lock;
   private final Sync sync;
@@ -304,6 +310,8 @@ final class DatabaseFile implements AutoCloseable {
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
     config.setWalAutocheckpoint(0); // Checkpointer does it
+    // A statement keeps a copy of each page that it changes, by default in a temporary file.
+    config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     Connection connection = config.createConnection("jdbc:sqlite:" + path);
     connection.setAutoCommit(false);
     return connection;
@@ -328,6 +336,10 @@ final class DatabaseFile implements AutoCloseable {
 
   Path path() {
     return path;
+  }
+
+  static boolean diskLacksSpace(Path path) {
+    return path.toFile().getUsableSpace() < FREE_BYTES_MIN;
   }
 
   boolean syncs() {

@@ -36,12 +36,6 @@ import org.jspecify.annotations.Nullable;
  * failed write the file has to be closed.
  */
 public final class MemberFile implements AutoCloseable {
-  /**
-   * Free space below which the history makes room, 256 MiB. The member ends if Raft's log or this
-   * file finds none, so this must last until {@link #lacksSpace} is called again.
-   */
-  private static final long FREE_BYTES_MIN = 256 << 20;
-
   private final Path path;
   private final long clusterId;
   private volatile SqliteLog log;
@@ -76,14 +70,10 @@ public final class MemberFile implements AutoCloseable {
    * @throws LogException.Conflict if it belongs to another cluster, or to none
    */
   public static MemberFile open(Path path, long clusterId) throws LogException {
-    if (Files.exists(path) && diskLacksSpace(path)) {
+    if (Files.exists(path) && DatabaseFile.diskLacksSpace(path)) {
       openLog(path, clusterId).close(); // frees the space of the write-ahead log
     }
     return new MemberFile(path, clusterId, openLog(path, clusterId));
-  }
-
-  private static boolean diskLacksSpace(Path path) {
-    return path.toFile().getUsableSpace() < FREE_BYTES_MIN;
   }
 
   private static SqliteLog openLog(Path path, long clusterId) throws LogException {
@@ -242,7 +232,8 @@ public final class MemberFile implements AutoCloseable {
 
   /** Whether little space is left, on the disk and in the file itself. */
   public boolean lacksSpace() throws LogException {
-    return diskLacksSpace(path) && path.toFile().length() - log.copyBytes() < FREE_BYTES_MIN;
+    return DatabaseFile.diskLacksSpace(path)
+        && path.toFile().length() - log.copyBytes() < DatabaseFile.FREE_BYTES_MIN;
   }
 
   /** The most bytes that a copy takes. It has the history too. */

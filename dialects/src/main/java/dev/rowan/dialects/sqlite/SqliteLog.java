@@ -231,7 +231,7 @@ public final class SqliteLog implements RevisionLog {
   void append(List<Batch> batches, ByteString note) throws LogException {
     file.checkInPlace();
     Head before = head();
-    writes.write("appending to ", open -> open.append(batches, note));
+    writes.append(open -> open.append(batches, note));
     writes.moved(before.after(batches.getLast()));
   }
 

@@ -4,6 +4,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +12,15 @@ import org.jspecify.annotations.Nullable;
  * Only the appending thread uses it, but any thread may read the head.
  */
 final class SqliteWrites implements AutoCloseable {
+  /**
+   * Time after an append for which the WAL stays as it is. Emptying it takes several syncs, and
+   * each commit then waits twice as long for the disk, because it makes the WAL grow.
+   */
+  private static final Duration WAL_STAYS = Duration.ofSeconds(5);
+
+  /** Bytes of a WAL that doesn't stay: twice as many as {@link Checkpointer} lets it have. */
+  private static final long WAL_BYTES_MAX = 32L << 20;
+
   private final DatabaseFile file;
   private final Checkpointer checkpointer;
 
@@ -21,6 +31,11 @@ final class SqliteWrites implements AutoCloseable {
 
   /** Whether the WAL may contain pages. */
   private boolean dirty = true;
+
+  /** Whether more than appends happened since the WAL was empty. Somebody may wait for space. */
+  private boolean spaceWanted = true;
+
+  private long committedNanos;
 
   interface Write {
     void with(SqliteWriter writer) throws SQLException;
@@ -75,23 +90,34 @@ final class SqliteWrites implements AutoCloseable {
     return open;
   }
 
+  /** Appends and commits. */
+  void append(Write write) throws LogException {
+    var _ = commit("appending to ", once(write));
+  }
+
   /**
-   * Writes and commits.
+   * Writes anything else, and commits.
    *
    * @param doing what fails if this does, as in "pruning "
    */
   void write(String doing, Write write) throws LogException {
-    var _ =
-        step(
-            doing,
-            open -> {
-              write.with(open);
-              return false;
-            });
+    var _ = step(doing, once(write));
+  }
+
+  private static Step once(Write write) {
+    return open -> {
+      write.with(open);
+      return false;
+    };
   }
 
   /** Writes and commits a step. Returns whether there is more to do. */
   boolean step(String doing, Step step) throws LogException {
+    spaceWanted = true;
+    return commit(doing, step);
+  }
+
+  private boolean commit(String doing, Step step) throws LogException {
     try {
       boolean more = step.with(writer());
       committed();
@@ -113,6 +139,7 @@ final class SqliteWrites implements AutoCloseable {
   /** Called after each commit. Copies the rest of the WAL if it is few pages. */
   void committed() {
     dirty = true;
+    committedNanos = System.nanoTime();
     SqliteWriter open = writer;
     if (checkpointer.committed() && open != null) {
       try {
@@ -126,18 +153,27 @@ final class SqliteWrites implements AutoCloseable {
 
   /** Empties the WAL and returns free pages, in steps of a few milliseconds. */
   void idle() throws LogException {
-    if (dirty) {
+    if (dirty && !walStays()) {
       boolean more = step("checkpointing ", SqliteWriter::tidy);
       dirty = more;
+      spaceWanted = more;
       if (more) {
         checkpointer.idle();
       }
     }
   }
 
+  private boolean walStays() {
+    return !spaceWanted
+        && System.nanoTime() - committedNanos < WAL_STAYS.toNanos()
+        && file.walBytes() < WAL_BYTES_MAX
+        && !DatabaseFile.diskLacksSpace(file.path());
+  }
+
   /** Closes the connection, whose state is unknown after an error. */
   void discard() {
     dirty = true;
+    spaceWanted = true;
     head = null;
     SqliteWriter discarded = writer;
     writer = null;
