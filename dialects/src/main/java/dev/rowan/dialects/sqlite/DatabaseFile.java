@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -117,6 +118,28 @@ final class DatabaseFile implements AutoCloseable {
       }
     } catch (IOException e) {
       throw new LogException.Unavailable("opening " + name + ": " + e, e);
+    }
+  }
+
+  /**
+   * Moves a checked copy to this file's name, once all connections are closed. The returned file
+   * takes the lock over; a failure releases it.
+   */
+  DatabaseFile replaceWith(Path copy, Path name) throws LogException {
+    try {
+      Files.deleteIfExists(wal());
+      Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-shm"));
+      Files.move(copy, name, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      if (!realPath(name).equals(path)) {
+        close(); // the name was a link, and the lock is its target's
+        return claim(name, sync);
+      }
+      DatabaseFile file = new DatabaseFile(path, lock, sync);
+      file.served = key(path);
+      return file;
+    } catch (IOException e) {
+      close();
+      throw new LogException.Unavailable("replacing " + path + ": " + e, e);
     }
   }
 

@@ -7,10 +7,8 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -256,17 +254,7 @@ public final class MemberFile implements AutoCloseable {
   public synchronized void replace(Path copy) throws LogException {
     write();
     check(copy);
-    SqliteLog before = log;
-    before.interrupt();
-    before.close();
-    try {
-      Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-wal"));
-      Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-shm"));
-      Files.move(copy, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException e) {
-      throw new LogException.Unavailable("replacing " + path + ": " + e, e);
-    }
-    log = openLog(path, clusterId);
+    log = log.replaceWith(copy, path, clusterId);
     head = log.head();
     if (excluded != null) {
       keepHistory(excluded);

@@ -69,7 +69,10 @@ public final class SqliteLog implements RevisionLog {
    * @param clusterId the cluster id of a new store
    */
   static SqliteLog open(Path path, DatabaseFile.Sync sync, long clusterId) throws LogException {
-    DatabaseFile file = DatabaseFile.claim(path, sync);
+    return open(DatabaseFile.claim(path, sync), clusterId);
+  }
+
+  private static SqliteLog open(DatabaseFile file, long clusterId) throws LogException {
     boolean toCheck = file.toCheck();
     SqliteLog log = migrated(file, clusterId);
     try {
@@ -363,12 +366,25 @@ public final class SqliteLog implements RevisionLog {
     }
   }
 
+  /** Closes this log and opens a copy in its place. The file stays locked in between. */
+  SqliteLog replaceWith(Path copy, Path name, long clusterId) throws LogException {
+    checkOpen();
+    interrupt();
+    closed.set(true);
+    closeConnections();
+    return open(file.replaceWith(copy, name), clusterId);
+  }
+
+  private void closeConnections() {
+    readers.close();
+    historyReaders.close();
+    writes.close();
+  }
+
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      readers.close();
-      historyReaders.close();
-      writes.close();
+      closeConnections();
       file.close();
     }
   }

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.sqlite;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
@@ -8,6 +9,9 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import java.nio.file.Path;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +53,31 @@ final class MemberFileTest {
       assertThat(file.log().head()).isEqualTo(batches.head());
       assertThat(file.note()).isEqualTo(note("2"));
     }
+  }
+
+  /** A command such as {@code rowan show --data-dir} would take the lock, and end the member. */
+  @Test
+  void fileStaysLockedWhileACopyReplacesIt() throws Exception {
+    try (MemberFile file = MemberFile.open(path, CLUSTER);
+        ExecutorService member = Executors.newSingleThreadExecutor()) {
+      Path real = path.toRealPath();
+      Path copy = path.resolveSibling("copy.db");
+
+      Future<?> replacing =
+          member.submit(() -> {
+            for (int i = 0; i < 20; i++) {
+              file.copyTo(copy);
+              file.replace(copy);
+            }
+            return null;
+          });
+
+      while (!replacing.isDone()) {
+        assertThatThrownBy(() -> FileLock.take(real).close()).hasMessageContaining("is in use");
+      }
+      replacing.get();
+    }
+    MemberFile.open(path, CLUSTER).close();
   }
 
   /** It would come into the file after its deletion, and stay for good. */
