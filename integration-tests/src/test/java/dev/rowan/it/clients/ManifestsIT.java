@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -34,11 +35,17 @@ import org.junit.jupiter.api.Test;
 final class ManifestsIT {
   private static final Duration DEFINED_MAX = Duration.ofSeconds(30);
 
-  /** The page, and its command that brings a namespace back. */
+  /** The page, and its commands that bring a namespace back. */
   private static final Path PAGE = Path.of("../docs/history.md");
 
-  private static final Pattern COMMAND =
+  private static final Pattern DELETED =
       Pattern.compile("\\$ rowan (deleted --namespace shop .*--output manifest.*) [|>] ");
+
+  private static final Pattern SHOW = Pattern.compile("`rowan (show --namespace shop --at [^`]*)`");
+
+  /** Time from the wanted moment to the accident. The history stores one time a second. */
+  private static final Duration EARLIER =
+      Duration.ofSeconds(Long.getLong("rowan.history.seconds", 2));
 
   @Test
   void kubernetesTakesTheManifestsOfWhatItStored() throws Exception {
@@ -64,7 +71,7 @@ final class ManifestsIT {
     }
   }
 
-  /** As docs/history.md says, after a compaction. */
+  /** As docs/history.md says, after a compaction: in its last state, then in an earlier one. */
   @Test
   void deletedNamespaceComesBack() throws Exception {
     try (Server server = Rowan.overSqlite("--history-retention=24h");
@@ -82,15 +89,33 @@ final class ManifestsIT {
           .anyMatch(manifest -> manifest.contains("\nkind: Deployment\n"))
           .anyMatch(manifest -> manifest.contains("\nkind: Shop\n"));
 
-      deleteShop(kubectl, stored(client));
-      compact(client);
-      assertThat(stored(client)).noneMatch(ManifestsIT::isInShop);
+      loseShop(kubectl, client);
 
-      assertThat(kubectl.apply(manifestsOfThePage(server))).isEmpty();
+      assertThat(kubectl.apply(run(server, command(DELETED)))).isEmpty();
+      assertThat(manifests(stored(client), ManifestsIT::isInShop))
+          .containsExactlyElementsOf(before);
 
+      Instant moment = Instant.now();
+      await().forever().until(() -> Instant.now().isAfter(moment.plus(EARLIER)));
+      spoilConfigMap(api);
+      loseShop(kubectl, client);
+
+      String show = command(SHOW).replaceFirst("--at \\S+", "--show-secrets --at " + moment);
+      assertThat(kubectl.apply(run(server, show))).isEmpty();
       assertThat(manifests(stored(client), ManifestsIT::isInShop))
           .containsExactlyElementsOf(before);
     }
+  }
+
+  private static void spoilConfigMap(KubernetesApi api) throws Exception {
+    String path = "/api/v1/namespaces/shop/configmaps/web";
+    assertOk(api.send("PATCH", path, "application/merge-patch+json", "{\"data\": null}"));
+  }
+
+  private static void loseShop(Kubectl kubectl, Client client) throws Exception {
+    deleteShop(kubectl, stored(client));
+    compact(client);
+    assertThat(stored(client)).noneMatch(ManifestsIT::isInShop);
   }
 
   private static Predicate<KubernetesObject> named(String name) {
@@ -200,12 +225,17 @@ final class ManifestsIT {
     assertThat(answer.statusCode()).as(answer.body()).isBetween(200, 202);
   }
 
-  /** Runs the page's command, and returns the manifests. */
-  private static String manifestsOfThePage(Server server) throws IOException {
-    Matcher command = COMMAND.matcher(Files.readString(PAGE));
+  /** The arguments of one of the page's commands. */
+  private static String command(Pattern wanted) throws IOException {
+    Matcher command = wanted.matcher(Files.readString(PAGE));
     assertThat(command.find()).isTrue();
+    return command.group(1);
+  }
+
+  /** Runs a command of Rowan, and returns what it prints. */
+  private static String run(Server server, String arguments) throws IOException {
     ProcessBuilder rowan = new ProcessBuilder(Launcher.script().toString());
-    rowan.command().addAll(List.of(command.group(1).split(" ", -1)));
+    rowan.command().addAll(List.of(arguments.split(" ", -1)));
     rowan.environment().put("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + server.port());
     Process process = rowan.redirectError(ProcessBuilder.Redirect.INHERIT).start();
     String yaml = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
