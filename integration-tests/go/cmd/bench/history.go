@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -31,11 +32,9 @@ func measureHistory(size sizes) error {
 	selected := []system{rowanWith("without"), rowanWith("with a history", "--history-retention=24h", "--history-quota-bytes=34359738368")}
 	results := results{}
 	for round := range *rounds {
-		for _, s := range selected {
-			fmt.Fprintf(os.Stderr, "bench: round %d of %d, %s\n", round+1, *rounds, s.name)
-			if err := measureKept(s, size, results); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
-			}
+		fmt.Fprintf(os.Stderr, "bench: round %d of %d\n", round+1, *rounds)
+		if err := measureInTurns(selected, size, results); err != nil {
+			return err
 		}
 	}
 	var text strings.Builder
@@ -49,15 +48,53 @@ func measureHistory(size sizes) error {
 	return nil
 }
 
-func measureKept(s system, size sizes, r results) error {
-	i, _, err := open(s)
-	if err != nil {
-		return err
+// writes are one run of load. Those without an id prepare the next ones, and aren't shown.
+type writes struct {
+	id, workloads, prefix string
+	clients, n, keys      int
+}
+
+// measureInTurns gives each workload to one server right after the other. A machine's speed changes within minutes by more
+// than a history costs.
+func measureInTurns(selected []system, size sizes, r results) error {
+	var servers []*instance
+	for _, s := range selected {
+		i, _, err := open(s)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		defer i.close()
+		servers = append(servers, i)
 	}
-	defer i.close()
-	if _, err = i.load("fill", "/registry/kept/", 64, 0, size.memoryKeys, 1024); err != nil {
-		return err
+	for _, w := range []writes{
+		{"", "fill", "/registry/kept/", 64, 0, size.memoryKeys},
+		{"", "create,update,delete", "/registry/warm/", 64, size.warm / 2, 0},
+		{"create-64", "create", "/registry/load/", 64, 2 * size.ops, 0},
+		{"update-64", "update", "/registry/load/", 64, 2 * size.ops, 0},
+		{"delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0},
+		{"create-1", "create", "/registry/lone/", 1, 5 * size.lone, 0},
+		{"update-1", "update", "/registry/lone/", 1, 5 * size.lone, 0},
+	} {
+		for _, i := range servers {
+			if err := i.measureWrites(w, r); err != nil {
+				return fmt.Errorf("%s: %w", i.system.name, err)
+			}
+		}
 	}
+	time.Sleep(collected)
+	for _, i := range servers {
+		memory, err := i.memory()
+		if err != nil {
+			return err
+		}
+		r.add("memory", i.system.name, sample{value: memory})
+	}
+	return nil
+}
+
+// measureWrites returns once the compacted rows are deleted, or in the history. Otherwise the next workload would pay for
+// them.
+func (i *instance) measureWrites(w writes, r results) error {
 	client, err := i.dial()
 	if err != nil {
 		return err
@@ -65,43 +102,16 @@ func measureKept(s system, size sizes, r results) error {
 	defer client.Close()
 	stop, compacted := make(chan struct{}), make(chan error, 1)
 	go func() { compacted <- compactEachSecond(client, stop) }()
-	err = i.measureWrites(client, size, r)
+	lines, err := i.load(w.workloads, w.prefix, w.clients, w.n, w.keys, 1024)
 	close(stop)
-	if failed := <-compacted; err != nil || failed != nil {
-		return fmt.Errorf("writes: %v, compactions: %v", err, failed)
-	}
-	time.Sleep(collected)
-	memory, err := i.memory()
-	r.add("memory", s.name, sample{value: memory})
-	return err
-}
-
-// measureWrites begins each workload when what was compacted before is gone, or in the history. Otherwise a lone client
-// would pay for the garbage of 64.
-func (i *instance) measureWrites(client *clientv3.Client, size sizes, r results) error {
-	if _, err := i.loadFor(warmSeconds, "create,update,delete", "/registry/warm/", 64, size.warm, 0, 1024); err != nil {
+	if err = errors.Join(err, <-compacted); err != nil {
 		return err
 	}
-	for _, w := range []struct {
-		workload, prefix string
-		clients, n       int
-	}{
-		{"create", "/registry/load/", 64, 2 * size.ops},
-		{"update", "/registry/load/", 64, 2 * size.ops},
-		{"delete", "/registry/load/", 64, 2 * size.ops},
-		{"create", "/registry/lone/", 1, 5 * size.lone},
-		{"update", "/registry/lone/", 1, 5 * size.lone},
-	} {
-		if err := compact(client, clientv3.WithCompactPhysical()); err != nil {
-			return err
-		}
-		lines, err := i.load(w.workload, w.prefix, w.clients, w.n, 0, 1024)
-		if err != nil {
-			return err
-		}
-		r.add(fmt.Sprintf("%s-%d", w.workload, w.clients), i.system.name, sample{lines[0].OpsPerSec, lines[0].P50Ms, lines[0].P99Ms})
-	}
-	return nil
+	r.add(w.id, i.system.name, sample{lines[0].OpsPerSec, lines[0].P50Ms, lines[0].P99Ms})
+	ended := time.Now()
+	err = compact(client, clientv3.WithCompactPhysical())
+	r.add("pruned-"+w.id, i.system.name, sample{value: millis(time.Since(ended))})
+	return err
 }
 
 func compactEachSecond(client *clientv3.Client, stop <-chan struct{}) error {
@@ -119,7 +129,7 @@ func compactEachSecond(client *clientv3.Client, stop <-chan struct{}) error {
 
 func compact(client *clientv3.Client, options ...clientv3.CompactOption) error {
 	newest, err := client.Get(context.Background(), "/", clientv3.WithCountOnly())
-	if err != nil {
+	if err != nil || newest.Header.Revision <= leftRevisions {
 		return err
 	}
 	_, err = client.Compact(context.Background(), newest.Header.Revision-leftRevisions, options...)

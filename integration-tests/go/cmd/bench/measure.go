@@ -79,10 +79,13 @@ func measureRequests(s system, size sizes, r results) error {
 	for _, line := range lines {
 		r.add(line.Workload+"-64", s.name, sample{line.OpsPerSec, line.P50Ms, line.P99Ms})
 	}
-	if lines, err = i.load("create", "/registry/lone/", 1, size.lone, 0, 1024); err != nil {
-		return err
+	for _, clients := range []int{8, 1} {
+		id := fmt.Sprintf("create-%d", clients)
+		if lines, err = i.load("create", "/registry/"+id+"/", clients, clients*size.lone, 0, 1024); err != nil {
+			return err
+		}
+		r.add(id, s.name, sample{lines[0].OpsPerSec, lines[0].P50Ms, lines[0].P99Ms})
 	}
-	r.add("create-1", s.name, sample{lines[0].OpsPerSec, lines[0].P50Ms, lines[0].P99Ms})
 	if lines, err = i.load("watch", "/registry/fan/", 64, size.watched, 0, 1024); err != nil {
 		return err
 	}
