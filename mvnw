@@ -50,5 +50,7 @@ maven=${MAVEN_USER_HOME:-$HOME/.m2}/wrapper/rowan/apache-maven-$version
 [ -x "$maven/bin/mvn" ] || download
 # Maven's own libraries use what newer JDKs warn of; nothing here can be done about it.
 MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+# A build is over before the optimising compiler pays off.
+MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m $MAVEN_OPTS"
 export MAVEN_OPTS
 exec "$maven/bin/mvn" "$@"

@@ -74,6 +74,8 @@
     <error-prone.version>2.50.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
+    <!-- With less inlining, the optimising compiler takes a third of the time. -->
+    <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</test.jvm.flags>
   </properties>
 
   <dependencyManagement>
@@ -375,7 +377,7 @@
               <!-- Alone, the placeholder would be empty: Maven replaces it before surefire can. -->
               <rowan.fork>0${surefire.forkNumber}</rowan.fork>
             </systemPropertyVariables>
-            <argLine>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC</argLine>
+            <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -384,7 +386,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC</argLine>
+            <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

@@ -105,6 +105,7 @@ public final class GoBinaries {
                     "-buildvcs=false",
                     // Takes a quarter less time: functions aren't inlined, debuggers find nothing.
                     "-gcflags=all=-l -dwarf=0",
+                    "-ldflags=-s -w",
                     "-o",
                     built.toString(),
                     program.goPackage))
