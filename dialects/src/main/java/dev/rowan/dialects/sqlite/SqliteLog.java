@@ -257,7 +257,7 @@ public final class SqliteLog implements RevisionLog {
   /** The most bytes that a copy takes: all pages in use, with those of the history. */
   long copyBytes() throws LogException {
     checkOpen();
-    return readers.read(reader -> reader.size(0, false)).bytesInUse();
+    return readers.read(reader -> reader.size(false)).bytesInUse();
   }
 
   /** Copies the committed state to a new file. */
@@ -352,7 +352,7 @@ public final class SqliteLog implements RevisionLog {
   @Override
   public LogSize size() throws LogException {
     checkOpen();
-    return readers.read(reader -> reader.size(file.walBytes(), file.hasHistory()));
+    return readers.read(reader -> reader.size(file.hasHistory()));
   }
 
   @Override

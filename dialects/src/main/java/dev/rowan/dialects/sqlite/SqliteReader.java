@@ -297,11 +297,11 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /**
-   * Measures the file.
+   * Measures the file, as it is once the WAL is copied. etcd doesn't count its WAL either.
    *
    * @param withoutHistory whether to leave the history out, whose tables the store has then
    */
-  LogSize size(long walBytes, boolean withoutHistory) throws SQLException {
+  LogSize size(boolean withoutHistory) throws SQLException {
     try (ResultSet result =
         statement.executeQuery(
             "SELECT (SELECT page_count FROM pragma_page_count)"
@@ -312,7 +312,7 @@ final class SqliteReader implements AutoCloseable {
       long pages = result.getLong(1);
       long pageBytes = result.getLong(3);
       long inUse = (pages - result.getLong(2)) * pageBytes;
-      return new LogSize(pages * pageBytes + walBytes, inUse);
+      return new LogSize(pages * pageBytes, inUse);
     }
   }
 

@@ -18,7 +18,7 @@ final class SqliteWrites implements AutoCloseable {
    */
   private static final Duration WAL_STAYS = Duration.ofSeconds(5);
 
-  /** Bytes of a WAL that doesn't stay: twice as many as {@link Checkpointer} lets it have. */
+  /** Bytes of a WAL that doesn't stay. Usually it starts over at half as many. */
   private static final long WAL_BYTES_MAX = 32L << 20;
 
   private final DatabaseFile file;
@@ -90,7 +90,7 @@ final class SqliteWrites implements AutoCloseable {
     return open;
   }
 
-  /** Appends and commits. */
+  /** Appends the batches of a quorum's member, and commits. */
   void append(Write write) throws LogException {
     var _ = commit("appending to ", once(write));
   }

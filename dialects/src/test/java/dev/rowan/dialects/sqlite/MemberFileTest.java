@@ -8,6 +8,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -78,6 +79,23 @@ final class MemberFileTest {
       replacing.get();
     }
     MemberFile.open(path, CLUSTER).close();
+  }
+
+  @Test
+  void copyReplacesAFileWhoseNameIsALink() throws Exception {
+    MemberFile.open(path, CLUSTER).close();
+    Path link = Files.createSymbolicLink(path.resolveSibling("link.db"), path);
+    Path copy = path.resolveSibling("copy.db");
+    try (MemberFile file = MemberFile.open(link, CLUSTER)) {
+      file.note(note("copied"));
+      file.copyTo(copy);
+      file.note(note("replaced"));
+
+      file.replace(copy);
+
+      assertThat(file.note()).isEqualTo(note("copied"));
+      assertThatThrownBy(() -> MemberFile.open(link, CLUSTER)).hasMessageContaining("is in use");
+    }
   }
 
   /** It would come into the file after its deletion, and stay for good. */

@@ -335,35 +335,6 @@ final class SqliteLogTest extends FillingContract {
         });
   }
 
-  @Test
-  void walStaysInAShortPauseAndIsEmptiedInALongOne() throws Exception {
-    Path wal = file().resolveSibling("state.db-wal");
-    log.idle();
-    assertThat(wal).isEmptyFile();
-
-    fill(1);
-    log.idle();
-
-    assertThat(wal).isNotEmptyFile();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> {
-          log.idle();
-          return Files.size(wal) == 0;
-        });
-  }
-
-  @Test
-  void walIsEmptiedInTheFirstPauseAfterPruning() throws Exception {
-    log.idle();
-    log.prune(new long[] {fill(1).getFirst().id()});
-    fill(1);
-
-    log.idle();
-
-    assertThat(file().resolveSibling("state.db-wal")).isEmptyFile();
-  }
-
   /** The WAL grows while a reader needs an old state, but not longer. */
   @Test
   void walStartsOverWhileWritesNeverPause() throws Exception {

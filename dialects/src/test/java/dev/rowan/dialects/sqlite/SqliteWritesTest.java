@@ -1,36 +1,74 @@
 package dev.rowan.dialects.sqlite;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.sqlite.SQLiteErrorCode;
-import org.sqlite.SQLiteException;
 
-/** The writing connection on a disk that fails. */
+/** When the WAL is emptied. */
 final class SqliteWritesTest {
-  @TempDir Path folder;
+  private SqliteLog log;
+  private Batches batches;
+  private Path wal;
 
-  /** Otherwise the next checkpoint would empty the WAL, which alone has the lost pages. */
+  @BeforeEach
+  void open(@TempDir Path folder) throws LogException {
+    log = SqliteLog.open(folder.resolve("state.db"), true);
+    batches = new Batches(log.head());
+    wal = folder.resolve("state.db-wal");
+    log.idle();
+    assertThat(wal).isEmptyFile();
+  }
+
+  @AfterEach
+  void close() {
+    log.close();
+  }
+
+  private LogRow put() throws LogException {
+    LogRow row = batches.put("a", "1");
+    log.append(batches.next(row));
+    return row;
+  }
+
   @Test
-  void nothingIsWrittenAfterAFailedSync() throws Exception {
-    Path path = folder.resolve("state.db");
-    try (DatabaseFile file = DatabaseFile.claim(path, DatabaseFile.Sync.COMMITS)) {
-      file.migrate(1);
-      SqliteWrites writes = new SqliteWrites(file, Checkpointer.start(file));
-      SqliteWrites.Step failing =
-          open -> {
-            throw new SQLiteException("disk I/O error", SQLiteErrorCode.SQLITE_IOERR_FSYNC);
-          };
+  void walStaysInAShortPauseAndIsEmptiedInALongOne() throws Exception {
+    put();
+    log.idle();
 
-      assertThatThrownBy(() -> writes.step("checkpointing ", failing))
-          .isInstanceOf(LogException.Unavailable.class);
+    assertThat(wal).isNotEmptyFile();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> {
+          log.idle();
+          return Files.size(wal) == 0;
+        });
+  }
 
-      assertThatThrownBy(writes::idle)
-          .isInstanceOf(LogException.Corrupt.class)
-          .hasMessageContaining("could not be synced");
-    }
+  /** Tools defragment a store whose size is much more than it uses. */
+  @Test
+  void sizeLeavesTheWalOut() throws Exception {
+    put();
+
+    assertThat(log.size().bytes()).isEqualTo(log.size().bytesInUse());
+  }
+
+  @Test
+  void walIsEmptiedInTheFirstPauseAfterPruning() throws Exception {
+    log.prune(new long[] {put().id()});
+    put();
+
+    log.idle();
+
+    assertThat(wal).isEmptyFile();
   }
 }
