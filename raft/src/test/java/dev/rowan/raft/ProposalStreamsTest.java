@@ -22,6 +22,7 @@ class ProposalStreamsTest {
   private static final byte HELLO = 1;
   private static final byte STREAM = 6;
   private static final byte PROPOSE = 7;
+  private static final byte READ_INDEX = 8;
   private static final byte PING = 11;
   private static final byte REPLY = 20;
   private static final byte REFUSED = 22;
@@ -93,6 +94,19 @@ class ProposalStreamsTest {
     @Override
     public void close() throws IOException {
       socket.close();
+    }
+  }
+
+  @Test
+  void theyGetAReadIndexWithoutNamingTheirTerm() throws Exception {
+    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+      cluster.write("before");
+      long leader = cluster.awaitLeader();
+      try (OlderMember member = new OlderMember(cluster.member(leader).address(), leader)) {
+        member.send(READ_INDEX, 2, new byte[0]);
+
+        assertThat(member.kindOfAnswerTo(2)).isEqualTo(REPLY);
+      }
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.function.LongFunction;
  * every entry that was acknowledged by then. This needs no clock.
  *
  * <p>A follower that wants the index sends its term along, which answers the question in advance.
- * So the leader of three voters asks nobody.
+ * Among three voters, the two are a majority, and the leader asks nobody.
  *
  * <p>Any thread; nothing waits.
  */

@@ -23,6 +23,7 @@ public final class Frame {
   /** One-way, from members of older versions: a proposal, behind its header. */
   public static final byte PROPOSE = 7;
 
+  /** Asks the leader for the index of reads: the caller's term, or nothing from version 0.1. */
   public static final byte READ_INDEX = 8;
 
   /** Whether the called member is still in this term, with the caller as its leader. */
