@@ -44,13 +44,26 @@ public final class KeySelection {
     int name = lastSlash(key, key.length);
     int start = name - namespace.length;
     if (start > 0 && key[start - 1] == '/' && isAt(key, start, namespace)) {
-      return slashes(key) >= SLASHES_MIN;
+      return slashes(key) >= SLASHES_MIN && !isGroupBefore(key, start - 1);
     }
     int itself = name + 1 - NAMESPACES.length;
     return itself >= 0
         && isAt(key, itself, NAMESPACES)
         && key.length - name - 1 == namespace.length
         && isAt(key, name + 1, namespace);
+  }
+
+  /**
+   * Whether an API group stands before a slash, as in /registry/example.com/tenants/acme. Then a
+   * resource follows, not a namespace. The name of a resource has no dot.
+   */
+  private static boolean isGroupBefore(byte[] key, int slash) {
+    for (int at = lastSlash(key, slash) + 1; at < slash; at++) {
+      if (key[at] == '.') {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Most keys differ in the first byte, and a search may pass a million keys. */

@@ -45,6 +45,7 @@ class KeySelectionTest {
                 "/registry/pods/shop-2/a",
                 "/registry/pods/other/shop",
                 "/registry/shop/a",
+                "/registry/example.com/shop/cluster-wide",
                 "shop",
                 "/",
                 ""))
