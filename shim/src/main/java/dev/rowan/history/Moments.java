@@ -20,6 +20,9 @@ final class Moments {
   /** The revision of an empty store. */
   private static final long FIRST = 1;
 
+  /** A change may be this much later than its stored time. */
+  private static final long PRECISION_MILLIS = 1_000;
+
   private final RevisionLog log;
   private final @Nullable HistoryConfig config;
 
@@ -70,6 +73,20 @@ final class Moments {
       throw afterLast(view);
     }
     return Math.min(found, view.revision());
+  }
+
+  /** The revision after which all changes since a moment come, and perhaps some just before it. */
+  long since(Moment asked, KeyIndexView view) throws LogException {
+    long revision = revision(asked, view);
+    if (asked.getRevision() > 0 || asked.getTimeMs() <= PRECISION_MILLIS) {
+      return revision;
+    }
+    Moment earlier = asked.toBuilder().setTimeMs(asked.getTimeMs() - PRECISION_MILLIS).build();
+    try {
+      return Math.min(revision, Math.max(revision(earlier, view), oldest(view)));
+    } catch (PastRefusal e) {
+      return revision; // the known times begin in this second
+    }
   }
 
   private PastRefusal afterLast(KeyIndexView view) throws LogException {

@@ -235,7 +235,7 @@ public final class PastStore {
 
   /** The revision after which changes are wanted; 0 for all that are known. */
   private long since(Moment since, KeyIndexView view) throws LogException {
-    return since.equals(NOW) ? 0 : moments.revision(since, view);
+    return since.equals(NOW) ? 0 : moments.since(since, view);
   }
 
   private void requireAllSince(long since, KeysWanted wanted, KeyIndexView view)

@@ -7,19 +7,14 @@ import com.google.protobuf.ByteString;
 import dev.rowan.apply.Command;
 import dev.rowan.apply.ValueCache;
 import dev.rowan.commit.SmallStore;
-import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.index.Garbage;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
-import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -28,17 +23,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PastStoreTest {
-  private static final HistoryConfig ALL =
+  static final HistoryConfig ALL =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new KeptKeys(List.of()));
 
   private static final KeptKeys WITHOUT_EVENTS = new KeptKeys(List.of(bytes("/events/")));
 
-  private static final Moment EARLY = Moment.newBuilder().setTimeMs(1_000).build();
   private static final long CACHE_BYTES = 1 << 20;
 
   @TempDir Path folder;
 
-  private static PastStore past(SmallStore store, HistoryConfig config) {
+  static PastStore past(SmallStore store, HistoryConfig config) {
     return new PastStore(store.log, store.state.index(), store.state.values(), config);
   }
 
@@ -46,7 +40,7 @@ class PastStoreTest {
     return Moment.newBuilder().setRevision(revision).build();
   }
 
-  private static ByteString bytes(String text) {
+  static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
@@ -54,7 +48,7 @@ class PastStoreTest {
     return HistoryRangeRequest.newBuilder().setKey(bytes(key));
   }
 
-  private static HistoryRangeRequest.Builder everything() {
+  static HistoryRangeRequest.Builder everything() {
     return HistoryRangeRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0"));
   }
 
@@ -293,82 +287,6 @@ class PastStoreTest {
                   .getRowsList())
           .extracting(row -> row.getKv().getModRevision())
           .containsExactly(5L);
-    }
-  }
-
-  @Test
-  void timesLeadToRevisions() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder)) {
-      long begun = System.currentTimeMillis();
-      store.put("a", "1");
-      PastStore past = past(store, ALL);
-      Moment now = Moment.newBuilder().setTimeMs(System.currentTimeMillis()).build();
-      Moment early = Moment.newBuilder().setTimeMs(begun - 10_000).build();
-
-      HistoryRangeResponse.Builder answer = past.range(everything().setAt(now).build());
-
-      assertThat(answer.getAt().getRevision()).isEqualTo(2);
-      assertThat(answer.getRows(0).getTimeMs()).isGreaterThanOrEqualTo(begun);
-      assertThat(past.range(everything().setAt(early).build()).getAt().getRevision())
-          .as("a store that is known from its beginning was empty")
-          .isEqualTo(1);
-    }
-  }
-
-  /** After a boot with a clock that was ahead. All later changes have got such times too. */
-  @Test
-  void aTimeIsRefusedIfTheNextOneIsInTheFuture() throws Exception {
-    Instant now = Instant.now();
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
-      log.keepHistory(List.of());
-      Batches batches = new Batches(log.head());
-      log.append(batches.at(now.minusSeconds(100), batches.put("a", "1")));
-      log.append(batches.at(now.plus(Duration.ofDays(365)), batches.put("a", "2")));
-    }
-    try (SmallStore store = SmallStore.keeping(folder)) {
-      PastStore past = past(store, ALL);
-      Moment recent = Moment.newBuilder().setTimeMs(now.minusSeconds(1).toEpochMilli()).build();
-
-      assertThatThrownBy(() -> past.range(everything().setAt(recent).build()))
-          .hasMessageContaining("doesn't know which revision it had")
-          .hasMessageContaining("such as 2");
-      assertThat(past.range(everything().build()).getRows(0).getTimeMs()).isZero();
-    }
-  }
-
-  @Test
-  void aTimeBeforeTheHistoryIsRefused() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder)) {
-      store.put("a", "1");
-      store.put("a", "2");
-      store.put("a", "3");
-      store.compact(4);
-      store.prune(10);
-      var _ = store.run(new Command.ExpireHistory(4, 10));
-      PastStore past = past(store, ALL);
-
-      assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
-          .hasMessageContaining("1970-01-01T00:00:01Z is before the history")
-          .hasMessageContaining("complete from revision 4");
-    }
-  }
-
-  @Test
-  void aTimeIsRefusedIfTheStoreIsOlderThanItsHistory() throws Exception {
-    try (SmallStore store = new SmallStore(folder)) {
-      store.put("a", "1");
-    }
-    try (SmallStore store = SmallStore.keeping(folder)) {
-      PastStore past = past(store, ALL);
-
-      assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
-          .hasMessageContaining("doesn't know which revision it had at 1970-01-01T00:00:01Z")
-          .hasMessageContaining("such as 1");
-      store.put("a", "2");
-      store.put("a", "3");
-      assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
-          .hasMessageContaining("doesn't know which revision")
-          .hasMessageContaining("its history has times from revision 3 (2");
     }
   }
 }
