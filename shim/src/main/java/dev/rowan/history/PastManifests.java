@@ -19,9 +19,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -157,8 +157,7 @@ public final class PastManifests {
   private Step owners(KeysWanted keys) {
     Consumer<KubernetesObject> target = missingOnly ? manifests::addExisting : manifests::addOwner;
     return () -> {
-      KeysWanted left =
-          store.page(keys, NOW, (page, _) -> read(page, (_, object) -> target.accept(object)));
+      KeysWanted left = store.page(keys, NOW, (page, _) -> readObjects(page, target));
       return left == null ? orphans() : owners(left);
     };
   }
@@ -179,7 +178,7 @@ public final class PastManifests {
     int page = Math.min(rows.size(), PastStore.ROWS_MAX);
     return () -> {
       try {
-        read(rows.subList(0, page), (_, object) -> keep(object));
+        readObjects(rows.subList(0, page), this::keep);
       } catch (PastRows.GoneException e) {
         throw EtcdError.COMPACTED.exception();
       }
@@ -215,8 +214,13 @@ public final class PastManifests {
     return entry != null && !entry.deleted();
   }
 
-  private void add(LogRow row, KubernetesObject object) {
+  private void add(LogRow row) {
     seen.add(row.key()); // the page is read again if a later row has gone
+    KubernetesObject object = KubernetesObject.of(row.value());
+    if (object == null) {
+      manifests.skip(row.value());
+      return;
+    }
     RelatedNames.of(object).forEach(name -> related.add(ByteString.copyFromUtf8(name)));
     if (Manifests.hasMaker(object)) {
       manifests.expect(object);
@@ -248,17 +252,17 @@ public final class PastManifests {
     takenKib += Math.max(0, moreKib);
   }
 
-  private void read(List<PastPage.Found> page, BiConsumer<LogRow, KubernetesObject> target)
+  private void readObjects(List<PastPage.Found> page, Consumer<KubernetesObject> target)
+      throws LogException, PastRows.GoneException {
+    read(page, row -> Optional.ofNullable(KubernetesObject.of(row.value())).ifPresent(target));
+  }
+
+  private void read(List<PastPage.Found> page, Consumer<LogRow> target)
       throws LogException, PastRows.GoneException {
     int from = 0;
     while (from < page.size()) {
       List<PastPage.Found> part = RowForms.fitting(page, from);
-      for (LogRow row : store.rows().whole(PastPage.contentIds(part))) {
-        KubernetesObject object = KubernetesObject.of(row.value());
-        if (object != null) {
-          target.accept(row, object);
-        }
-      }
+      store.rows().whole(PastPage.contentIds(part)).forEach(target);
       from += part.size();
     }
   }

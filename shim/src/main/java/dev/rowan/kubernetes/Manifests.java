@@ -3,6 +3,7 @@ package dev.rowan.kubernetes;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -25,6 +26,9 @@ public final class Manifests {
           .thenComparing(KubernetesObject::kind)
           .thenComparing(KubernetesObject::namespace)
           .thenComparing(KubernetesObject::name);
+
+  /** Begins the custom resources that kube-apiserver stores with CBORServingAndStorage. */
+  private static final ByteString CBOR = ByteString.fromHex("d9d9f7");
 
   private final boolean showSecrets;
   private final List<KubernetesObject> objects = new ArrayList<>();
@@ -51,6 +55,8 @@ public final class Manifests {
 
   /** How many objects were encrypted, by the provider. */
   private final Map<String, Integer> encrypted = new TreeMap<>();
+
+  private int inCbor;
 
   /**
    * @param showSecrets whether Secrets have their values. Without, kube-apiserver refuses them.
@@ -83,6 +89,11 @@ public final class Manifests {
     if (volume != null && !GeneratedObjects.contains(object, volume)) {
       volumes.add(object.name());
     }
+  }
+
+  /** Notes a wanted value that is no {@link KubernetesObject}. A comment counts those in CBOR. */
+  public void skip(ByteString value) {
+    inCbor += value.startsWith(CBOR) ? 1 : 0;
   }
 
   /** Bytes of the objects that are kept. */
@@ -126,10 +137,19 @@ public final class Manifests {
   public Stream<String> documents() {
     return Stream.concat(
         objects.stream().sorted(ORDER).map(this::document).filter(Objects::nonNull),
-        encrypted.entrySet().stream()
-            .map(entry ->
-                "# Left out: %d objects that kube-apiserver has encrypted with %s.\n"
-                    .formatted(entry.getValue(), entry.getKey())));
+        leftOut().stream());
+  }
+
+  private List<String> leftOut() {
+    List<String> comments = new ArrayList<>();
+    encrypted.forEach((provider, count) ->
+        comments.add(
+            "# Left out: %d objects that kube-apiserver has encrypted with %s.\n"
+                .formatted(count, provider)));
+    if (inCbor > 0) {
+      comments.add("# Left out: %d objects in CBOR, which Rowan can't decode.\n".formatted(inCbor));
+    }
+    return comments;
   }
 
   private @Nullable String document(KubernetesObject object) {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.commit.SmallStore;
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.etcd.KeyRange;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.proto.rowanpb.Moment;
@@ -69,6 +72,18 @@ class PastManifestsTest {
     assertThat(past.manifests(deleted()))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: last"));
+  }
+
+  @Test
+  void aCommentCountsObjectsInCbor() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder.resolve("cbor")).open(true)) {
+      Batches batches = new Batches(log.head());
+      log.append(
+          batches.next(batches.put(ByteString.copyFromUtf8(KEY), ByteString.fromHex("d9d9f7a0"))));
+
+      assertThat(PastStore.of(log).manifests(deleted().toBuilder().clearDeletedSince().build()))
+          .containsExactly("# Left out: 1 objects in CBOR, which Rowan can't decode.\n");
+    }
   }
 
   @Test
