@@ -9,6 +9,7 @@ import dev.rowan.it.Ports;
 import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
+import dev.rowan.it.ServerProcess;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
@@ -21,7 +22,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A namespace was deleted and compacted, and the server was restarted. */
+/** A namespace was deleted and compacted. */
 class DeletedNamespaceIT {
   private static final String KEEPS = "--history-retention=1h";
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
@@ -52,30 +53,59 @@ class DeletedNamespaceIT {
         "--listen-peer-urls=" + peer);
   }
 
+  @Test
+  void itsManifestsAreReadFromEachOfThreeMembers() {
+    List<Server> members = Rowan.quorum(3, KEEPS);
+    try (Client client = members.getFirst().client()) {
+      long before = loseShop(client);
+
+      members.forEach(member -> assertRemembers(member, before));
+    } finally {
+      members.forEach(Server::close);
+    }
+  }
+
+  /** After a restart, and in a copy of the earlier store. */
   private static void comesBack(String endpoint, String... flags) {
     String[] all = Stream.concat(Stream.of(KEEPS), Stream.of(flags)).toArray(String[]::new);
     long before;
     try (Server server = Rowan.over(endpoint, all);
         Client client = server.client()) {
-      Shop shop = new Shop(client);
-      shop.fill();
-      before = shop.put("/other", "");
-      List.of(
-              Shop.WEB,
-              Shop.TOKEN,
-              "/registry/configmaps/shop/settings",
-              "/registry/namespaces/shop")
-          .forEach(shop::delete);
-      long newest = shop.put("/other", "");
-      var _ =
-          client
-              .kv()
-              .compact(
-                  CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
+      before = loseShop(client);
     }
+    try (Server server = Rowan.over(endpoint, all)) {
+      assertRemembers(server, before);
+    }
+    String copy = Rowan.newFile();
+    run("copy", endpoint, copy, "--at=" + before);
+    assertThat(run("show", Shop.WEB, "--endpoint=" + copy)).contains("replicas: 3");
+  }
 
-    try (Server server = Rowan.over(endpoint, all);
-        Client client = server.client()) {
+  private static String run(String... arguments) {
+    try (ServerProcess command = Rowan.command(List.of(arguments))) {
+      int status = command.awaitExit();
+      assertThat(status).as(command.log()).isZero();
+      return command.log();
+    }
+  }
+
+  /** Returns the last revision that has the namespace. */
+  private static long loseShop(Client client) {
+    Shop shop = new Shop(client);
+    shop.fill();
+    long before = shop.put("/other", "");
+    List.of(Shop.WEB, Shop.TOKEN, "/registry/configmaps/shop/settings", "/registry/namespaces/shop")
+        .forEach(shop::delete);
+    long newest = shop.put("/other", "");
+    var _ =
+        client
+            .kv()
+            .compact(CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
+    return before;
+  }
+
+  private static void assertRemembers(Server server, long before) {
+    try (Client client = server.client()) {
       assertThat(manifests(client, before))
           .containsSubsequence("kind: Namespace", "kind: ConfigMap", "kind: Secret", "replicas: 3")
           .doesNotContain("name: other", "b3BlbiBzZXNhbWU=");
