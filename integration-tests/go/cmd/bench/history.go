@@ -41,11 +41,7 @@ func measureHistory(size sizes) error {
 	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. Each second, a compaction leaves %d revisions. Median of %d rounds, latencies p50 / p99.\n\n",
 		machine(), size.memoryKeys, leftRevisions, *rounds)
 	writeRows(&text, selected, results, selected[0].name)
-	fmt.Print(text.String())
-	if *out != "" {
-		return os.WriteFile(*out, []byte(text.String()), 0o644)
-	}
-	return nil
+	return report(text.String())
 }
 
 // writes are one run of load. Those without an id prepare the next ones, and aren't shown.

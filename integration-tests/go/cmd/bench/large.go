@@ -73,11 +73,7 @@ func measureLarge() error {
 		}
 		b.WriteString("\n")
 	}
-	fmt.Print(b.String())
-	if *out != "" {
-		return os.WriteFile(*out, []byte(b.String()), 0o644)
-	}
-	return nil
+	return report(b.String())
 }
 
 func measureLargeStore(s system, r results) error {

@@ -81,6 +81,9 @@ func run() error {
 	if *three {
 		return measureQuorum(size)
 	}
+	if *console {
+		return measureConsole(size)
+	}
 	if *keeping {
 		return measureHistory(size)
 	}
@@ -102,10 +105,5 @@ func run() error {
 			}
 		}
 	}
-	text := table(selected, size, results)
-	fmt.Print(text)
-	if *out != "" {
-		return os.WriteFile(*out, []byte(text), 0o644)
-	}
-	return nil
+	return report(table(selected, size, results))
 }

@@ -66,12 +66,7 @@ func measureQuorum(size sizes) error {
 			}
 		}
 	}
-	text := quorumTable(size, results)
-	fmt.Print(text)
-	if *out != "" {
-		return os.WriteFile(*out, []byte(text), 0o644)
-	}
-	return nil
+	return report(quorumTable(size, results))
 }
 
 func measureCluster(q quorumOf, size sizes, r results) error {

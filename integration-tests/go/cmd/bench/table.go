@@ -24,6 +24,7 @@ var measures = []struct{ id, title, unit string }{
 	{"create-1", "create, 1 client", "/s"},
 	{"update-1", "update, 1 client", "/s"},
 	{"pruned-update-64", "pruning that is left after the updates of 64 clients", "ms"},
+	{"pruned-delete-64", "pruning that is left after the deletes of 64 clients", "ms"},
 	{"list", "list, pages of 500", "/s"},
 	{"count", "count of all keys", "/s"},
 	{"watch", "events to 100 watchers", "/s"},
@@ -43,6 +44,15 @@ func table(selected []system, size sizes, r results) string {
 		size.memoryKeys, size.keys, size.million, *rounds)
 	writeRows(&b, selected, r, "etcd")
 	return b.String()
+}
+
+// report prints a table, and writes it to the file of -out.
+func report(text string) error {
+	fmt.Print(text)
+	if *out != "" {
+		return os.WriteFile(*out, []byte(text), 0o644)
+	}
+	return nil
 }
 
 // writeRows writes a column for each system; base is the one that the ratios refer to.

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+var console = flag.Bool("console", false, "measure the console's requests with 1,000,000 keys instead")
+
+// The keys are in so many namespaces, and each request is made so often.
+const namespaces, repeats = 20, 15
+
+type object = map[string]any
+
+func podsOf(namespace int) string { return fmt.Sprintf("/registry/pods/team-%02d/", namespace) }
+
+// measureConsole prints how long the server takes for the request of each view.
+func measureConsole(size sizes) error {
+	i, _, err := open(rowanWith("rowan-sqlite", "--history-retention=24h"))
+	if err != nil {
+		return err
+	}
+	defer i.close()
+	past, key, err := i.fillWithPast(size.million / namespaces)
+	if err != nil {
+		return err
+	}
+	at, deleted, changed := object{"revision": past}, object{"namespace": "team-20"}, object{"namespace": "team-10"}
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s\n\n%d keys, each request %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
+		machine(), size.million, repeats)
+	for _, view := range []struct {
+		title, path string
+		request     object
+	}{
+		{"store", "resources", object{}},
+		{"keys", "range", page(nil)},
+		{"keys of a namespace", "range", page(object{"filter": changed})},
+		{"keys with a text that none has", "range", page(object{"filter": object{"containing": []byte("nowhere")}})},
+		{"a deleted namespace as it was", "range", page(object{"filter": deleted, "at": at})},
+		{"changes of a key", "changes", object{"key": key, "limit": 100}},
+		{"changes of a namespace", "changes", page(object{"filter": changed, "since": at})},
+		{"deleted", "changes", page(object{"deletions_only": true})},
+	} {
+		took, err := timesOf("http://"+i.address+"/v3/history/"+view.path, view.request)
+		if err != nil {
+			return fmt.Errorf("%s: %w", view.title, err)
+		}
+		sorted := slices.Sorted(slices.Values(took))
+		fmt.Fprintf(&text, "| %s | %.0f ms | %.0f ms | %.0f ms |\n", view.title, took[0], sorted[repeats/2], sorted[repeats-1])
+	}
+	return report(text.String())
+}
+
+// page is a request for the first page of all keys, with more fields.
+func page(fields object) object {
+	request := object{"key": []byte{0}, "range_end": []byte{0}, "limit": 100}
+	maps.Copy(request, fields)
+	return request
+}
+
+// fillWithPast fills the namespaces and one more. Then it updates the middle one, deletes the last one and compacts. It
+// returns the revision before these changes, and a key of the updated namespace.
+func (i *instance) fillWithPast(keysEach int) (past int64, key []byte, err error) {
+	for namespace := range namespaces + 1 {
+		if _, err = i.load("fill", podsOf(namespace), 256, 0, keysEach, 512); err != nil {
+			return 0, nil, err
+		}
+	}
+	client, err := i.dial()
+	if err != nil {
+		return 0, nil, err
+	}
+	defer client.Close()
+	first, err := client.Get(context.Background(), podsOf(namespaces/2), clientv3.WithPrefix(), clientv3.WithLimit(1))
+	if err != nil {
+		return 0, nil, err
+	}
+	if _, err = i.load("update", podsOf(namespaces/2), 64, keysEach, 0, 512); err != nil {
+		return 0, nil, err
+	}
+	if _, err = i.load("delete", podsOf(namespaces), 64, keysEach, 0, 512); err != nil {
+		return 0, nil, err
+	}
+	return first.Header.Revision, first.Kvs[0].Key, compact(client, clientv3.WithCompactPhysical())
+}
+
+// timesOf makes a request again and again, and returns the milliseconds of each.
+func timesOf(url string, request object) ([]float64, error) {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	var took []float64
+	for range repeats {
+		began := time.Now()
+		response, err := http.Post(url, "application/json", bytes.NewReader(body))
+		if err != nil {
+			return nil, err
+		}
+		answer, err := io.ReadAll(response.Body)
+		response.Body.Close()
+		if err != nil || response.StatusCode != http.StatusOK {
+			return nil, fmt.Errorf("%s: %s (%v)", response.Status, answer, err)
+		}
+		took = append(took, millis(time.Since(began)))
+	}
+	return took, nil
+}
