@@ -212,7 +212,8 @@ final class ManifestsIT {
   private static void delete(KubernetesApi api, String path, boolean isPod) throws Exception {
     String merge = "application/merge-patch+json";
     assertOk(api.send("DELETE", path + "?propagationPolicy=Background", "application/json", ""));
-    if (isPod) {
+    // A pod that has no node is gone at once.
+    if (isPod && api.get(path).statusCode() == 200) {
       assertOk(api.send("PATCH", path + "/status", merge, "{\"status\": {\"phase\": \"Failed\"}}"));
       assertOk(api.send("DELETE", path + "?gracePeriodSeconds=0", "application/json", ""));
     }
