@@ -24,7 +24,7 @@ final class Terminal {
   /** Longer than any command takes on a busy machine. */
   private static final Duration COMMAND_MAX = Duration.ofSeconds(60);
 
-  private static final Pattern ID = Pattern.compile("\\b(?:[0-9a-f]{13,16}|\\d{17,20})\\b");
+  private static final Pattern ID = Pattern.compile("\\b(?:[0-9a-f]{11,16}|\\d{17,20})\\b");
   private static final Pattern TIME = Pattern.compile("took (?:= )?\\S+|remaining\\(\\d+s\\)");
   private static final Pattern SIZE = Pattern.compile("\\b[\\d.]+ [kMGTPE]?B\\b|\\b\\d+%");
   private static final String PORT = "2379";
