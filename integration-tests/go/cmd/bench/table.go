@@ -107,7 +107,7 @@ func machine() string {
 		mode = " **A quick run: the numbers mean nothing.**"
 	}
 	kine := ""
-	if *minutes == 0 {
+	if *minutes == 0 && !*three && !*keeping && !*console {
 		kine = "kine " + module("kine") + ", "
 	}
 	return fmt.Sprintf("Measured %s on %d cores of %s, Linux %s. Rowan %s, etcd %s, %s%s.%s",
