@@ -12,7 +12,6 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -53,12 +52,14 @@ public final class Pruner {
   /** Clients that wait until everything below their compact revision is deleted. */
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** The first step, which may start late if no client waits for it. */
-  private @Nullable Future<?> firstStep;
-
   private int holds;
   private long prunedTo = -1;
+
+  /** Compact revision of the run that is scheduled or in progress; -1 if there is none. */
   private long pruningTo = -1;
+
+  /** Compact revision of the last run that has begun. */
+  private long begunTo = -1;
 
   /** Decides how long to wait before the first step. */
   @FunctionalInterface
@@ -102,7 +103,18 @@ public final class Pruner {
     long to = prunableTo.getAsLong();
     if (holds == 0 && pruningTo < 0 && to > prunedTo) {
       pruningTo = to;
-      firstStep = schedule(() -> pruneAfter(null), delay.of(!waiting.isEmpty()));
+      schedule(() -> begin(to), delay.of(!waiting.isEmpty()));
+    }
+  }
+
+  /**
+   * Begins a run, once: each client that waits schedules it again. A second run would overlap later
+   * ones, and the index would forget rows that are still stored.
+   */
+  private synchronized void begin(long to) {
+    if (to > begunTo) {
+      begunTo = to;
+      schedule(() -> pruneAfter(null), Duration.ZERO);
     }
   }
 
@@ -123,21 +135,20 @@ public final class Pruner {
     compacted();
   }
 
-  private @Nullable Future<?> schedule(Runnable step, Duration delay) {
+  private void schedule(Runnable step, Duration delay) {
     Runnable guarded =
         () -> {
           try {
             step.run();
           } catch (RuntimeException e) {
             log.atError().setCause(e).log("a step of pruning failed; it is tried again");
-            var _ = schedule(step, RETRY_AFTER);
+            schedule(step, RETRY_AFTER);
           }
         };
     try {
-      return timer.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = timer.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       log.atDebug().log("pruning goes on after the next start");
-      return null;
     }
   }
 
@@ -165,18 +176,18 @@ public final class Pruner {
             size.took(Math.min(pruned.to(), garbage.ids().length) - from, pruned.took());
             Duration rest = pauseAfter(pruned.took());
             if (pruned.to() < garbage.units()) {
-              var _ = schedule(() -> deleteFrom(garbage, pruned.to()), rest);
+              schedule(() -> deleteFrom(garbage, pruned.to()), rest);
             } else if (next == null) {
               finish();
             } else {
-              var _ = schedule(() -> pruneAfter(next), rest);
+              schedule(() -> pruneAfter(next), rest);
             }
           }
 
           @Override
           public void onError(Throwable t) {
             size.failed();
-            var _ = schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
+            schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
           }
 
           @Override
@@ -236,8 +247,9 @@ public final class Pruner {
     synchronized (this) {
       if (prunedTo < compactRevision) {
         waiting.add(new Waiting(compactRevision, done));
-        if (firstStep != null && firstStep.cancel(false)) {
-          firstStep = schedule(() -> pruneAfter(null), delay.of(true));
+        long scheduledTo = pruningTo;
+        if (scheduledTo > begunTo) {
+          schedule(() -> begin(scheduledTo), delay.of(true));
         }
         compacted();
         return;

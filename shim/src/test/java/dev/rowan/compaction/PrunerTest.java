@@ -5,10 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.commit.SmallStore;
 import dev.rowan.dialects.RowId;
+import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -26,13 +29,22 @@ class PrunerTest {
       ScheduledThreadPoolExecutor timer,
       int rowsMax,
       @Nullable Predicate<byte[]> kept) {
+    return pruner(store, timer, rowsMax, _ -> Duration.ZERO, kept);
+  }
+
+  private static Pruner pruner(
+      SmallStore store,
+      ScheduledThreadPoolExecutor timer,
+      int rowsMax,
+      Pruner.Delay delay,
+      @Nullable Predicate<byte[]> kept) {
     return new Pruner(
         store.state.index(),
         store.sequencer,
         timer,
         rowsMax,
         Duration.ZERO,
-        awaited -> Duration.ZERO,
+        delay,
         () -> store.view().compactRevision(),
         kept);
   }
@@ -81,6 +93,71 @@ class PrunerTest {
       assertThat(Objects.requireNonNull(store.log.history()).rows(garbage))
           .hasSize(13)
           .doesNotContainNull();
+    }
+  }
+
+  /** A second run would go on next to later compactions, and forget rows that are still stored. */
+  @Test
+  void clientThatBeginsToWaitDuringTheFirstStepStartsNoSecondRun() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      AtomicInteger searches = new AtomicInteger();
+      Semaphore waiting = new Semaphore(0);
+      Predicate<byte[]> kept =
+          _ -> {
+            if (searches.incrementAndGet() == 1) {
+              waiting.acquireUninterruptibly();
+            }
+            return true;
+          };
+      Pruner pruner = pruner(store, timer, 1, kept);
+      Reply reply = new Reply();
+
+      pruner.compacted();
+      await().until(() -> searches.get() == 1);
+      pruner.afterPruning(reply).onNext("compacted");
+      waiting.release();
+
+      await().until(() -> reply.completed);
+      assertThat(searches).hasValue(1);
+    }
+  }
+
+  @Test
+  void clientThatWaitsBringsADelayedRunForward() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      Pruner pruner =
+          pruner(store, timer, 1, awaited -> awaited ? Duration.ZERO : Duration.ofDays(1), null);
+      Reply reply = new Reply();
+
+      pruner.compacted();
+      pruner.afterPruning(reply).onNext("compacted");
+
+      await().until(() -> reply.completed);
+      assertThat(store.log.rows(new long[] {RowId.of(2, 0)})).containsOnlyNulls();
+    }
+  }
+
+  private static final class Reply implements StreamObserver<String> {
+    volatile boolean completed;
+
+    @Override
+    public void onNext(String response) {}
+
+    @Override
+    public void onError(Throwable t) {}
+
+    @Override
+    public void onCompleted() {
+      completed = true;
     }
   }
 
