@@ -168,6 +168,18 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
+  void rowThatIsInNeitherTableIsAGapUpToItsEnd() throws LogException {
+    appendAll();
+    History history = log.keepHistory(List.of());
+    long[] ids = {row(2).id(), row(3).id(), row(3).id() + 1, row(4).id()};
+
+    assertThat(history.move(ids, new long[] {0, 6, 5, 7})).isEqualTo(4);
+
+    assertThat(changes(history)).containsExactly(bare(4), bare(3));
+    assertThat(history.state().completeFrom()).isEqualTo(5);
+  }
+
+  @Test
   void rowsExpireInTheOrderOfTheirEnds() throws LogException {
     History history = moveAll();
 

@@ -37,6 +37,9 @@ public final class Pruner {
   /** The same with a history, whose rows take four times the memory while they are found. */
   private static final int FOUND_KEPT_MAX = FOUND_MAX / 4;
 
+  /** Keys that the index forgets in one step once their rows have moved, in about 3 ms. */
+  private static final int FORGOTTEN_MAX = 5_000;
+
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
@@ -165,7 +168,8 @@ public final class Pruner {
 
   /** Deletes the garbage from an index on, in one or more steps: one key may have many rows. */
   private void deleteFrom(Garbage garbage, int from) {
-    int to = Math.min(garbage.units(), from + size.rows());
+    int rows = garbage.ids().length;
+    int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : FORGOTTEN_MAX));
     sequencer.submit(
         new Command.Prune(garbage, from, to, pruningTo()),
         Caller.INTERNAL,
@@ -173,7 +177,7 @@ public final class Pruner {
           @Override
           public void onNext(Command.Pruned pruned) {
             byte[] next = garbage.next();
-            size.took(Math.min(pruned.to(), garbage.ids().length) - from, pruned.took());
+            size.took(Math.min(pruned.to(), rows) - from, pruned.took());
             Duration rest = pauseAfter(pruned.took());
             if (pruned.to() < garbage.units()) {
               schedule(() -> deleteFrom(garbage, pruned.to()), rest);

@@ -111,7 +111,7 @@ public final class HistoryWrites {
       "SELECT revision FROM {moment} WHERE revision < ? ORDER BY revision LIMIT ?";
 
   /** Bytes after which a step takes no further row, whether it copies or deletes them. */
-  private static final long STEP_BYTES_MAX = 8 << 20;
+  public static final long STEP_BYTES_MAX = 8 << 20;
 
   /** Rows whose lengths one query reads. MySQL reads their whole values for that. */
   private static final int LENGTHS_MAX = 100;
@@ -231,11 +231,7 @@ public final class HistoryWrites {
    * @param ends the end of each row; 0 for a row that isn't kept
    */
   public List<String> keep(Log log, long[] ids, long[] ends, Part part) {
-    List<String> statements = new ArrayList<>();
-    statements.add(state(SETTLE, log, ids));
-    if (part.lostEnd > 0) {
-      statements.add(sql.apply(LOST).formatted(part.lostEnd));
-    }
+    List<String> statements = new ArrayList<>(settle(log, ids, part.lostEnd));
     long[] dropped =
         IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
     if (part.gap && dropped.length > 0) {
@@ -261,6 +257,16 @@ public final class HistoryWrites {
       statements.add(sql.apply(ADD_VALUES).formatted(some));
     }
     return statements;
+  }
+
+  /**
+   * Notes that rows move into the history, and what was pruned before without being kept.
+   *
+   * @param lostEnd as in {@link Part}
+   */
+  public List<String> settle(Log log, long[] ids, long lostEnd) {
+    String settle = state(SETTLE, log, ids);
+    return lostEnd == 0 ? List.of(settle) : List.of(settle, sql.apply(LOST).formatted(lostEnd));
   }
 
   private record Row(long id, long end) {}

@@ -35,9 +35,11 @@ final class SqliteHistoryWriter {
       "INSERT INTO moment" + SqliteReader.sql(HistoryWrites.UNKNOWN_MOMENT);
 
   private final Connection connection;
+  private final SqliteRowCopy rows;
 
-  SqliteHistoryWriter(Connection connection) {
+  SqliteHistoryWriter(Connection connection) throws SQLException {
     this.connection = connection;
+    this.rows = new SqliteRowCopy(connection);
   }
 
   /** Counts the pages again in a copy, which {@code VACUUM INTO} has packed. */
@@ -45,13 +47,9 @@ final class SqliteHistoryWriter {
     statement.executeUpdate(RECOUNT);
   }
 
-  /** Runs statements that change the history's pages. */
-  private void counted(Statement statement, List<String> all) throws SQLException {
-    long before = usedPages(statement);
-    for (String sql : all) {
-      statement.executeUpdate(sql);
-    }
-    long added = usedPages(statement) - before;
+  /** Adds the pages that were taken or freed since so many were in use. */
+  private static void countPages(Statement statement, long usedBefore) throws SQLException {
+    long added = usedPages(statement) - usedBefore;
     statement.executeUpdate("UPDATE history_state SET pages = pages + " + added);
   }
 
@@ -85,10 +83,12 @@ final class SqliteHistoryWriter {
   int keep(long[] ids, long[] ends) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       lock(statement);
-      HistoryWrites.Part part = WRITES.part(connection, ids, ends, List.of());
-      long[] some = Arrays.copyOf(ids, part.count());
-      counted(statement, WRITES.keep(LOG, some, ends, part));
-      return part.count();
+      long usedBefore = usedPages(statement);
+      SqliteRowCopy.Copied copied = rows.copy(ids, ends);
+      execute(WRITES.settle(LOG, Arrays.copyOf(ids, copied.count()), copied.lostEnd()));
+      statement.executeUpdate("UPDATE history_state SET bytes = bytes + " + copied.bytes());
+      countPages(statement, usedBefore);
+      return copied.count();
     }
   }
 
@@ -101,10 +101,12 @@ final class SqliteHistoryWriter {
   int expire(long throughEnd, int rowsMax) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       lock(statement);
-      HistoryWrites.Step rows = WRITES.expireRows(connection, 0, throughEnd, rowsMax);
-      if (rows.count() > 0) {
-        counted(statement, rows.statements());
-        return rows.count();
+      HistoryWrites.Step oldest = WRITES.expireRows(connection, 0, throughEnd, rowsMax);
+      if (oldest.count() > 0) {
+        long usedBefore = usedPages(statement);
+        execute(oldest.statements());
+        countPages(statement, usedBefore);
+        return oldest.count();
       }
     }
     HistoryWrites.Step times = WRITES.expireTimes(connection, throughEnd, rowsMax);
