@@ -18,14 +18,14 @@ import (
 
 var console = flag.Bool("console", false, "measure the console's requests with 1,000,000 keys instead")
 
-// The keys are in so many namespaces, and each request is made so often.
+// The keys are in so many namespaces, and each view is shown so often.
 const namespaces, repeats = 20, 15
 
 type object = map[string]any
 
 func podsOf(namespace int) string { return fmt.Sprintf("/registry/pods/team-%02d/", namespace) }
 
-// measureConsole prints how long the server takes for the request of each view.
+// measureConsole prints how long the server takes until each view has its first rows.
 func measureConsole(size sizes) error {
 	i, _, err := open(rowanWith("rowan-sqlite", "--history-retention=24h"))
 	if err != nil {
@@ -38,7 +38,7 @@ func measureConsole(size sizes) error {
 	}
 	at, deleted, changed := object{"revision": past}, object{"namespace": "team-20"}, object{"namespace": "team-10"}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys, each request %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
+	fmt.Fprintf(&text, "%s\n\n%d keys, each view %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
 		machine(), size.million, repeats)
 	for _, view := range []struct {
 		title, path string
@@ -96,25 +96,47 @@ func (i *instance) fillWithPast(keysEach int) (past int64, key []byte, err error
 	return first.Header.Revision, first.Kvs[0].Key, compact(client, clientv3.WithCompactPhysical())
 }
 
-// timesOf makes a request again and again, and returns the milliseconds of each.
+// timesOf shows a view again and again, and returns the milliseconds of each time.
 func timesOf(url string, request object) ([]float64, error) {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return nil, err
-	}
 	var took []float64
 	for range repeats {
 		began := time.Now()
-		response, err := http.Post(url, "application/json", bytes.NewReader(body))
-		if err != nil {
+		if err := search(url, maps.Clone(request)); err != nil {
 			return nil, err
-		}
-		answer, err := io.ReadAll(response.Body)
-		response.Body.Close()
-		if err != nil || response.StatusCode != http.StatusOK {
-			return nil, fmt.Errorf("%s: %s (%v)", response.Status, answer, err)
 		}
 		took = append(took, millis(time.Since(began)))
 	}
 	return took, nil
+}
+
+// search continues as the console does, until an answer has rows or is the last one.
+func search(url string, request object) error {
+	for {
+		answer, err := post(url, request)
+		if err != nil || answer["rows"] != nil || answer["more"] == nil {
+			return err
+		}
+		if next := answer["next_key"]; next != nil {
+			request["key"] = next
+		} else {
+			request["before_revision"], request["before_key"] = answer["before_revision"], answer["before_key"]
+		}
+	}
+}
+
+func post(url string, request object) (answer object, err error) {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	response, err := http.Post(url, "application/json", bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s (%v)", response.Status, text, err)
+	}
+	return answer, json.Unmarshal(text, &answer)
 }

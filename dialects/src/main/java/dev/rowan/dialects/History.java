@@ -27,6 +27,9 @@ public interface History {
   /** Rows that a call reads at most. */
   int ROWS_MAX = 1000;
 
+  /** Rows in which one call looks for {@link Keys#containing}, in a few milliseconds. */
+  int SEARCHED_MAX = 20_000;
+
   /** Bytes of a key that every database can index. */
   int KEY_BYTES_MAX = 2000;
 
@@ -86,30 +89,50 @@ public interface History {
   }
 
   /**
-   * Reads rows that were the state of their keys at a revision, in key order.
+   * The keys that a read asks for.
    *
    * @param from first key
    * @param to key after the last one; null for no end
-   * @param rowsMax at most {@link #ROWS_MAX}. Fewer rows mean that there are no more
+   * @param containing bytes that each key contains; empty for all keys of the range
    */
-  List<BareRow> at(long revision, ByteString from, @Nullable ByteString to, int rowsMax)
-      throws LogException;
+  record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {
+    /** All keys of a range. */
+    public static Keys range(ByteString from, @Nullable ByteString to) {
+      return new Keys(from, to, ByteString.EMPTY);
+    }
+  }
+
+  /** Where a row stands in the order of ids, and in that of keys. */
+  record Place(long id, ByteString key) {
+    /** The first key after this one. */
+    public ByteString nextKey() {
+      return key.concat(ByteString.copyFrom(new byte[] {0}));
+    }
+  }
+
+  /**
+   * Rows of a read. A search for keys that contain some bytes may end before it has found any.
+   *
+   * @param last the row of the range after which the next read continues; null if no row follows
+   */
+  record Page(List<BareRow> rows, @Nullable Place last) {
+    public static final Page EMPTY = new Page(List.of(), null);
+  }
+
+  /**
+   * Reads rows that were the state of their keys at a revision, in key order.
+   *
+   * @param rowsMax at most {@link #ROWS_MAX}
+   */
+  Page at(long revision, Keys keys, int rowsMax) throws LogException;
 
   /**
    * Reads changes with ids below {@code beforeId} and above {@code afterId}, newest first.
    *
-   * @param from first key
-   * @param to key after the last one; null for no end
    * @param deletionsOnly leaves out puts
-   * @param rowsMax at most {@link #ROWS_MAX}. Fewer rows mean that there are no more
+   * @param rowsMax at most {@link #ROWS_MAX}
    */
-  List<BareRow> changes(
-      long afterId,
-      long beforeId,
-      ByteString from,
-      @Nullable ByteString to,
-      boolean deletionsOnly,
-      int rowsMax)
+  Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException;
 
   /**

@@ -1,5 +1,6 @@
 package dev.rowan.dialects;
 
+import static dev.rowan.dialects.History.Keys.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,11 +16,12 @@ import org.junit.jupiter.api.Test;
 /** What every log must do that keeps a history. */
 public abstract class HistoryContract extends HistoryTimesContract {
   private static final ByteString FIRST = ByteString.EMPTY;
+  private static final History.Keys ALL = range(FIRST, null);
 
   /** The changes that a test appended, from revision 2 on. */
   private List<LogRow> rows = List.of();
 
-  private static ByteString bytes(String key) {
+  static ByteString bytes(String key) {
     return ByteString.copyFromUtf8(key);
   }
 
@@ -58,12 +60,12 @@ public abstract class HistoryContract extends HistoryTimesContract {
     return BareRow.of(row(revision));
   }
 
-  private static List<BareRow> bare(List<LogRow> rows) {
+  static List<BareRow> bare(List<LogRow> rows) {
     return rows.stream().map(BareRow::of).toList();
   }
 
   /** Appends the rows, and moves all of them. */
-  private History move(List<LogRow> all, long end) throws LogException {
+  final History move(List<LogRow> all, long end) throws LogException {
     log.append(batches.next(all));
     History history = log.keepHistory(List.of());
     int moved = 0;
@@ -75,8 +77,8 @@ public abstract class HistoryContract extends HistoryTimesContract {
     return history;
   }
 
-  private static List<BareRow> changes(History history) throws LogException {
-    return history.changes(0, Long.MAX_VALUE, FIRST, null, false, 100);
+  static List<BareRow> changes(History history) throws LogException {
+    return history.changes(0, Long.MAX_VALUE, ALL, false, 100).rows();
   }
 
   @Test
@@ -95,14 +97,14 @@ public abstract class HistoryContract extends HistoryTimesContract {
   void rowIsTheStateOfItsKeyUntilItsEnd() throws LogException {
     History history = moveAll();
 
-    assertThat(history.at(1, FIRST, null, 10)).isEmpty();
-    assertThat(history.at(2, FIRST, null, 10)).containsExactly(bare(2));
-    assertThat(history.at(3, FIRST, null, 10)).containsExactly(bare(2), bare(3));
-    assertThat(history.at(5, FIRST, null, 10)).containsExactly(bare(4), bare(3));
-    assertThat(history.at(5, FIRST, null, 1)).containsExactly(bare(4));
-    assertThat(history.at(6, FIRST, null, 10)).containsExactly(bare(4));
-    assertThat(history.at(7, FIRST, null, 10)).containsExactly(bare(7));
-    assertThat(history.at(8, FIRST, null, 10)).isEmpty();
+    assertThat(history.at(1, ALL, 10).rows()).isEmpty();
+    assertThat(history.at(2, ALL, 10).rows()).containsExactly(bare(2));
+    assertThat(history.at(3, ALL, 10).rows()).containsExactly(bare(2), bare(3));
+    assertThat(history.at(5, ALL, 10).rows()).containsExactly(bare(4), bare(3));
+    assertThat(history.at(5, ALL, 1).rows()).containsExactly(bare(4));
+    assertThat(history.at(6, ALL, 10).rows()).containsExactly(bare(4));
+    assertThat(history.at(7, ALL, 10).rows()).containsExactly(bare(7));
+    assertThat(history.at(8, ALL, 10).rows()).isEmpty();
   }
 
   @Test
@@ -110,27 +112,29 @@ public abstract class HistoryContract extends HistoryTimesContract {
     History history = moveAll();
 
     assertThat(changes(history)).containsExactly(bare(7), bare(6), bare(4), bare(3), bare(2));
-    assertThat(history.changes(0, Long.MAX_VALUE, FIRST, null, false, 2))
+    assertThat(history.changes(0, Long.MAX_VALUE, ALL, false, 2).rows())
         .containsExactly(bare(7), bare(6));
-    assertThat(history.changes(0, row(6).id(), FIRST, null, false, 2))
+    assertThat(history.changes(0, row(6).id(), ALL, false, 2).rows())
         .containsExactly(bare(4), bare(3));
-    assertThat(history.changes(row(3).id(), row(7).id(), FIRST, null, false, 10))
+    assertThat(history.changes(row(3).id(), row(7).id(), ALL, false, 10).rows())
         .containsExactly(bare(6), bare(4));
-    assertThat(history.changes(row(7).id(), Long.MAX_VALUE, FIRST, null, false, 10)).isEmpty();
-    assertThat(history.changes(0, Long.MAX_VALUE, FIRST, null, true, 10)).containsExactly(bare(6));
+    assertThat(history.changes(row(7).id(), Long.MAX_VALUE, ALL, false, 10).rows()).isEmpty();
+    assertThat(history.changes(0, Long.MAX_VALUE, ALL, true, 10).rows()).containsExactly(bare(6));
   }
 
   @Test
   void rangesBeginWithTheirFirstKeyAndEndBeforeTheLast() throws LogException {
     History history = moveAll();
 
-    assertThat(history.at(5, bytes("b"), null, 10)).containsExactly(bare(3));
-    assertThat(history.at(5, bytes("a"), bytes("b"), 10)).containsExactly(bare(4));
-    assertThat(history.at(5, bytes("a\0"), bytes("b"), 10)).isEmpty();
-    assertThat(history.at(5, bytes("b"), bytes("a"), 10)).isEmpty();
-    assertThat(history.changes(0, Long.MAX_VALUE, bytes("b"), bytes("b\0"), false, 10))
+    assertThat(history.at(5, range(bytes("b"), null), 10).rows()).containsExactly(bare(3));
+    assertThat(history.at(5, range(bytes("a"), bytes("b")), 10).rows()).containsExactly(bare(4));
+    assertThat(history.at(5, range(bytes("a\0"), bytes("b")), 10).rows()).isEmpty();
+    assertThat(history.at(5, range(bytes("b"), bytes("a")), 10).rows()).isEmpty();
+    assertThat(
+            history.changes(0, Long.MAX_VALUE, range(bytes("b"), bytes("b\0")), false, 10).rows())
         .containsExactly(bare(6), bare(3));
-    assertThat(history.changes(0, Long.MAX_VALUE, bytes("b\0"), null, false, 10)).isEmpty();
+    assertThat(history.changes(0, Long.MAX_VALUE, range(bytes("b\0"), null), false, 10).rows())
+        .isEmpty();
   }
 
   @Test
@@ -296,10 +300,12 @@ public abstract class HistoryContract extends HistoryTimesContract {
     }
     History history = move(rows, 900);
 
-    assertThat(history.at(899, FIRST, null, 1000)).isEqualTo(bare(rows));
+    assertThat(history.at(899, ALL, 1000).rows()).isEqualTo(bare(rows));
     ByteString middle = ByteString.copyFrom(new byte[] {(byte) 0x80});
-    assertThat(history.at(899, middle, null, 1000)).isEqualTo(bare(rows.subList(128, 256)));
-    assertThat(history.at(899, FIRST, middle, 1000)).isEqualTo(bare(rows.subList(0, 128)));
+    assertThat(history.at(899, range(middle, null), 1000).rows())
+        .isEqualTo(bare(rows.subList(128, 256)));
+    assertThat(history.at(899, range(FIRST, middle), 1000).rows())
+        .isEqualTo(bare(rows.subList(0, 128)));
   }
 
   @Test
@@ -325,17 +331,6 @@ public abstract class HistoryContract extends HistoryTimesContract {
 
     assertThat(history.rows(new long[] {row.id()})).containsExactly(row);
     assertThat(changes(history)).containsExactly(BareRow.of(row));
-  }
-
-  /** From 10,000 rows on, they are searched in another order. */
-  @Test
-  void changesAreFoundAmongMany() throws LogException {
-    rows = IntStream.range(0, 11_000).mapToObj(i -> batches.put("key" + i % 1000, "v")).toList();
-    History history = move(rows, 20_000);
-
-    assertThat(changes(history)).isEqualTo(bare(rows.reversed().subList(0, 100)));
-    assertThat(history.changes(0, row(22).id(), bytes("key10"), bytes("key2"), false, 1000))
-        .isEqualTo(bare(rows.subList(10, 20).reversed()));
   }
 
   @Test

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What every log must do, in any database. */
-public abstract class RevisionLogContract extends HistoryContract {
+public abstract class RevisionLogContract extends HistorySearchContract {
   private static final Duration BACKWARDS_MAX = Duration.ofSeconds(30);
 
   @Test

@@ -25,6 +25,13 @@ public final class KeySelection {
     this.namespace = ByteString.copyFromUtf8(namespace).toByteArray();
   }
 
+  /** Bytes that every key that passes contains. A database can search for them. */
+  public ByteString required() {
+    return containing.length >= namespace.length
+        ? ByteString.copyFrom(containing)
+        : ByteString.copyFromUtf8("/").concat(ByteString.copyFrom(namespace));
+  }
+
   /** Whether a key passes. */
   public boolean passes(byte[] key) {
     return contains(key) && (namespace.length == 0 || isInNamespace(key));

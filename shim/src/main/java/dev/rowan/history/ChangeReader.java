@@ -10,12 +10,11 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.etcd.KeyRange;
 import dev.rowan.index.KeyIndexView;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -57,27 +56,47 @@ final class ChangeReader {
   PastPage read(KeyIndexView view, Query query, int rowsMax, TimeLimit time)
       throws LogException, PastRows.GoneException {
     History history = log.history();
-    List<Place> found = new ArrayList<>();
-    long before = query.beforeId;
-    PastPage.Place last;
-    do {
-      int missing = rowsMax - found.size();
-      int batch = query.wanted.batch(missing, History.ROWS_MAX);
-      List<BareRow> moved =
-          history == null ? List.of() : moved(history, query.between(query.afterId, before), batch);
-      boolean cut = moved.size() == batch;
-      last = cut ? new PastPage.Place(moved.getLast().id(), moved.getLast().key()) : null;
-      // The history's rows may end before the query does. The index's must not go beyond.
-      Query part = query.between(last == null ? query.afterId : last.id() - 1, before);
-      List<Place> newest = newest(indexed(view, part, missing + 1), moved, query.wanted);
-      if (newest.size() > missing) {
-        newest = newest.subList(0, missing);
-        last = new PastPage.Place(newest.getLast().id, newest.getLast().key);
+    NavigableMap<Long, Place> found = indexed(view, query, rowsMax + 1);
+    // If the index has more than a page, older rows of the history can't be part of it.
+    long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
+    History.Place last =
+        history == null
+            ? null
+            : addMoved(history, query.between(after, query.beforeId), found, rowsMax, time);
+    // The history's rows may end before the query does. The index's must not go beyond.
+    List<Place> newest =
+        List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
+    if (newest.size() > rowsMax) {
+      newest = newest.subList(0, rowsMax);
+      last = new History.Place(newest.getLast().id, newest.getLast().key);
+    }
+    return new PastPage(complete(view, newest, history), last);
+  }
+
+  /**
+   * Adds the history's newest changes, until these and the newer ones are more than a page.
+   *
+   * @param found changes by id
+   * @return the last row that was looked at; null if no row follows
+   */
+  private static History.@Nullable Place addMoved(
+      History history, Query query, NavigableMap<Long, Place> found, int rowsMax, TimeLimit time)
+      throws LogException {
+    int batch = query.wanted.batch(rowsMax, History.ROWS_MAX);
+    Query rest = query;
+    while (true) {
+      History.Page moved = moved(history, rest, batch);
+      for (BareRow row : moved.rows()) {
+        if (query.wanted.passes(row.key().toByteArray())) {
+          found.putIfAbsent(row.id(), new Place(row.id(), row.key(), row.deleted(), 0, row));
+        }
       }
-      found.addAll(newest);
-      before = last == null ? before : last.id();
-    } while (last != null && found.size() < rowsMax && !time.over());
-    return new PastPage(complete(view, found, history), last);
+      History.Place last = moved.last();
+      if (last == null || found.tailMap(last.id()).size() > rowsMax || time.over()) {
+        return last;
+      }
+      rest = query.between(query.afterId, last.id());
+    }
   }
 
   /** The id of a key's change at a revision; 0 if it isn't known any more. */
@@ -88,44 +107,26 @@ final class ChangeReader {
             RowId.first(revision) - 1,
             RowId.last(revision) + 1,
             false);
-    Iterator<Place> found = indexed(view, query, 1).iterator();
-    if (found.hasNext()) {
-      return found.next().id;
+    NavigableMap<Long, Place> found = indexed(view, query, 1);
+    if (!found.isEmpty()) {
+      return found.firstKey();
     }
     History history = log.history();
-    List<BareRow> moved = history == null ? List.of() : moved(history, query, 1);
+    List<BareRow> moved = history == null ? List.of() : moved(history, query, 1).rows();
     return moved.isEmpty() ? 0 : moved.getFirst().id();
   }
 
-  private static List<BareRow> moved(History history, Query query, int rowsMax)
-      throws LogException {
-    return history.changes(
-        query.afterId,
-        query.beforeId,
-        query.wanted.from(),
-        query.wanted.to(),
-        query.deletionsOnly,
-        rowsMax);
-  }
-
-  private static List<Place> newest(
-      Collection<Place> indexed, List<BareRow> moved, KeysWanted wanted) {
-    TreeMap<Long, Place> newest = new TreeMap<>(Collections.reverseOrder());
-    for (BareRow row : moved) {
-      if (wanted.passes(row.key().toByteArray())) {
-        newest.put(row.id(), new Place(row.id(), row.key(), row.deleted(), 0, row));
-      }
-    }
-    indexed.forEach(place -> newest.put(place.id, place));
-    return List.copyOf(newest.values());
+  private static History.Page moved(History history, Query query, int rowsMax) throws LogException {
+    History.Keys keys = query.wanted.inHistory(query.wanted.from());
+    return history.changes(query.afterId, query.beforeId, keys, query.deletionsOnly, rowsMax);
   }
 
   /**
    * Finds the newest changes in the index. It looks at the last revisions first, and then at more
    * and more, because the index is ordered by key.
    */
-  private static Collection<Place> indexed(KeyIndexView view, Query query, int rowsMax) {
-    TreeMap<Long, Place> newest = new TreeMap<>();
+  private static NavigableMap<Long, Place> indexed(KeyIndexView view, Query query, int rowsMax) {
+    NavigableMap<Long, Place> newest = new TreeMap<>();
     KeyIndexView.ChangeVisitor visitor =
         (entry, id, deletion, previousId) -> {
           boolean asked =
@@ -151,7 +152,7 @@ final class ChangeReader {
       through = first - 1;
       width = Math.min(16 * width, RowId.REVISION_MAX);
     }
-    return newest.values();
+    return newest;
   }
 
   /**

@@ -12,18 +12,20 @@ import org.jspecify.annotations.Nullable;
  * The keys that a request asks for.
  *
  * @param filter leaves keys of the range out; null if all are wanted
+ * @param required bytes in every key that passes the filter; may be empty
  */
-record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter) {
+record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString required) {
   /** A range without a filter. */
   static KeysWanted all(KeyRange range) {
-    return new KeysWanted(range, null);
+    return new KeysWanted(range, null, ByteString.EMPTY);
   }
 
   /** A range whose keys contain some bytes, and belong to a namespace. Empty ones allow all. */
   static KeysWanted filtered(KeyRange range, ByteString containing, String namespace) {
+    KeySelection selection = new KeySelection(containing, namespace);
     return containing.isEmpty() && namespace.isEmpty()
         ? all(range)
-        : new KeysWanted(range, new KeySelection(containing, namespace)::passes);
+        : new KeysWanted(range, selection::passes, selection.required());
   }
 
   /** The first key. */
@@ -40,7 +42,12 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter) {
   /** The rest of the range. */
   KeysWanted startingAt(ByteString key) {
     ByteString to = to();
-    return new KeysWanted(KeyRange.of(key, to == null ? KeyRange.NO_END : to), filter);
+    return new KeysWanted(KeyRange.of(key, to == null ? KeyRange.NO_END : to), filter, required);
+  }
+
+  /** The keys to read from the history, from a key on. The filter may leave out more. */
+  History.Keys inHistory(ByteString from) {
+    return new History.Keys(from, to(), required);
   }
 
   boolean passes(byte[] key) {

@@ -151,7 +151,7 @@ public final class PastManifests {
   private @Nullable Step owners() {
     return related.isEmpty()
         ? orphans()
-        : owners(new KeysWanted(KeyRange.all(), this::mayBeRelated));
+        : owners(new KeysWanted(KeyRange.all(), this::mayBeRelated, ByteString.EMPTY));
   }
 
   private Step owners(KeysWanted keys) {

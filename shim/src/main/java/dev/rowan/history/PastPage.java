@@ -2,6 +2,7 @@ package dev.rowan.history;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.History.Place;
 import dev.rowan.dialects.RowId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  *     follows
  */
 record PastPage(List<Found> rows, @Nullable Place last) {
-  /** Where a row stands in the order of keys, and in that of ids. */
-  record Place(long id, ByteString key) {}
-
   /**
    * A change of a key.
    *

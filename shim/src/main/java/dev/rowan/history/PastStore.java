@@ -3,6 +3,7 @@ package dev.rowan.history;
 import com.google.protobuf.ByteString;
 import dev.rowan.apply.ValueCache;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
@@ -154,8 +155,8 @@ public final class PastStore {
               .setAt(moment(revision, times[rows.size()]))
               .setOldest(moment(oldest, times[rows.size() + 1]));
       rows.forEach(response::addRows);
-      PastPage.Place last = found.first(rows.size()).last();
-      return last == null ? response : response.setMore(true).setNextKey(StateReader.after(last));
+      History.Place last = found.first(rows.size()).last();
+      return last == null ? response : response.setMore(true).setNextKey(last.nextKey());
     });
   }
 
@@ -223,7 +224,7 @@ public final class PastStore {
       HistoryChangesResponse.Builder response =
           HistoryChangesResponse.newBuilder().setOldest(moment(oldest, times[rows.size()]));
       rows.forEach(response::addRows);
-      PastPage.Place last = found.first(rows.size()).last();
+      History.Place last = found.first(rows.size()).last();
       return last == null
           ? response
           : response
@@ -301,7 +302,7 @@ public final class PastStore {
               requireKept(revision, wanted, page, view);
               return Optional.ofNullable(page.last());
             })
-        .map(last -> wanted.startingAt(StateReader.after(last)))
+        .map(last -> wanted.startingAt(last.nextKey()))
         .orElse(null);
   }
 
@@ -322,7 +323,7 @@ public final class PastStore {
       PastPage page = changes.read(view, query, ROWS_MAX, TimeLimit.of(SEARCH_MAX));
       visitor.take(page.rows(), view);
       requireAllSince(since, wanted, view);
-      PastPage.Place last = page.last();
+      History.Place last = page.last();
       return last == null ? 0 : last.id();
     });
   }

@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class StateReader {
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
-
   /** Rows of the history between two looks at the time. MariaDB may take 160 ms for 1,000. */
   private static final int SEARCHED = 250;
 
@@ -40,11 +38,6 @@ final class StateReader {
   StateReader(RevisionLog log, PastRows rows) {
     this.log = log;
     this.rows = rows;
-  }
-
-  /** The key from which a page continues. */
-  static ByteString after(PastPage.Place last) {
-    return last.key().concat(ZERO);
   }
 
   /** A key's row. The history's come with their columns. */
@@ -66,24 +59,25 @@ final class StateReader {
     Predicate<byte[]> filter = wanted.range().single() ? wanted::passes : kept.and(wanted::passes);
     List<Place> found = new ArrayList<>();
     ByteString from = wanted.from();
-    PastPage.Place last;
+    History.Place last;
     do {
       int missing = rowsMax - found.size();
       int batch = wanted.batch(missing, SEARCHED);
-      List<BareRow> moved =
-          history == null ? List.of() : history.at(revision, from, wanted.to(), batch);
-      boolean cut = moved.size() == batch;
-      last = cut ? new PastPage.Place(moved.getLast().id(), moved.getLast().key()) : null;
+      History.Page moved =
+          history == null
+              ? History.Page.EMPTY
+              : history.at(revision, wanted.inHistory(from), batch);
+      last = moved.last();
       // The history's rows may end before the range does. The index's must not go beyond.
-      ByteString to = last == null ? wanted.to() : after(last);
+      ByteString to = last == null ? wanted.to() : last.nextKey();
       List<Place> merged =
-          merge(indexed(view, revision, from, to, filter, missing + 1), moved, filter);
+          merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);
       if (merged.size() > missing) {
         merged = merged.subList(0, missing);
-        last = new PastPage.Place(merged.getLast().id, merged.getLast().key);
+        last = new History.Place(merged.getLast().id, merged.getLast().key);
       }
       found.addAll(merged);
-      from = last == null ? from : after(last);
+      from = last == null ? from : last.nextKey();
     } while (last != null && found.size() < rowsMax && !time.over());
     return new PastPage(complete(found, kept), last);
   }

@@ -57,21 +57,14 @@ final class QuorumHistory implements History {
   }
 
   @Override
-  public List<BareRow> at(long revision, ByteString from, @Nullable ByteString to, int rowsMax)
-      throws LogException {
-    return reads.read(log -> of(log).at(revision, from, to, rowsMax));
+  public Page at(long revision, Keys keys, int rowsMax) throws LogException {
+    return reads.read(log -> of(log).at(revision, keys, rowsMax));
   }
 
   @Override
-  public List<BareRow> changes(
-      long afterId,
-      long beforeId,
-      ByteString from,
-      @Nullable ByteString to,
-      boolean deletionsOnly,
-      int rowsMax)
+  public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    return reads.read(log -> of(log).changes(afterId, beforeId, from, to, deletionsOnly, rowsMax));
+    return reads.read(log -> of(log).changes(afterId, beforeId, keys, deletionsOnly, rowsMax));
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,9 @@ class KeySelectionTest {
 
   private static Stream<String> passing(String containing, String namespace, String... keys) {
     KeySelection filter = new KeySelection(ByteString.copyFromUtf8(containing), namespace);
-    return Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8)));
+    List<String> passed =
+        Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8))).toList();
+    assertThat(passed).allMatch(key -> key.contains(filter.required().toStringUtf8()));
+    return passed.stream();
   }
 }

@@ -43,13 +43,24 @@ public final class HistoryReads {
   private static final String ROWS =
       "SELECT " + COLUMNS + "value_bytes, end_revision FROM {history} WHERE ";
 
-  private static final String STATE = " AND end_revision > ? AND id <= ? ORDER BY `key` LIMIT ?";
+  private static final String STATE = " AND end_revision > ? AND id <= ?";
 
-  private static final String NEWEST = " AND id < ? AND id > ?%s ORDER BY id DESC LIMIT ?";
+  private static final String BY_KEY = " ORDER BY `key`";
+
+  private static final String BETWEEN = " AND id < ? AND id > ?";
+
+  private static final String NEWEST = " ORDER BY id DESC";
 
   /** An expression in place of a column keeps a database from choosing the column's index. */
-  private static final String SORTED =
-      " AND id + 0 < ? AND id + 0 > ?%s ORDER BY id + 0 DESC LIMIT ?";
+  private static final String UNINDEXED_ID = "id + 0";
+
+  private static final String UNINDEXED_KEY = "SUBSTR(`key`, 1)";
+
+  /** Whether a key contains some bytes. SQLite has another function for it. */
+  public static final String CONTAINS = "POSITION(? IN `key`) > 0";
+
+  private static final String SEARCH_END =
+      "SELECT id, `key` FROM {history} WHERE %s LIMIT 1 OFFSET " + (History.SEARCHED_MAX - 1);
 
   private static final String COUNT =
       "SELECT COUNT(*) FROM (SELECT 1 AS one FROM {history} WHERE %s LIMIT " + SORTED_MAX + ") n";
@@ -143,34 +154,70 @@ public final class HistoryReads {
   }
 
   /** Reads what {@link History#at} returns. */
-  public List<BareRow> at(long revision, ByteString from, @Nullable ByteString to, int rowsMax)
-      throws SQLException {
-    List<BareRow> found = new ArrayList<>();
-    select(
-        sql.apply(ROWS + range(to) + STATE),
-        range(from, to, revision, RowId.last(revision), (long) rowsMax),
-        row -> found.add(bareRow(row)));
-    return found;
+  public History.Page at(long revision, History.Keys keys, int rowsMax) throws SQLException {
+    History.Place end = searchEnd(keys, range(keys.to()) + BY_KEY, range(keys.from(), keys.to()));
+    ByteString to = end == null ? keys.to() : end.nextKey();
+    List<Object> values = range(keys.from(), to, revision, RowId.last(revision));
+    return page(keys, range(to) + STATE + BY_KEY, values, rowsMax, end);
   }
 
   /** Reads what {@link History#changes} returns. */
-  public List<BareRow> changes(
-      long afterId,
-      long beforeId,
-      ByteString from,
-      @Nullable ByteString to,
-      boolean deletionsOnly,
-      int rowsMax)
+  public History.Page changes(
+      long afterId, long beforeId, History.Keys keys, boolean deletionsOnly, int rowsMax)
       throws SQLException {
-    String range = range(to);
-    boolean few = number(COUNT.formatted(range), range(from, to).toArray()) < SORTED_MAX;
-    String rows = few ? range + SORTED : range.replace("`key`", "SUBSTR(`key`, 1)") + NEWEST;
+    String range = range(keys.to());
+    String newest = BETWEEN + (deletionsOnly ? " AND version = 0" : "") + NEWEST;
+    List<Object> values = range(keys.from(), keys.to(), beforeId, afterId);
+    if (number(COUNT.formatted(range), range(keys.from(), keys.to()).toArray()) < SORTED_MAX) {
+      return page(keys, range + newest.replace("id", UNINDEXED_ID), values, rowsMax, null);
+    }
+    String rows = range.replace("`key`", UNINDEXED_KEY) + newest;
+    History.Place end = searchEnd(keys, rows, values);
+    List<Object> searched =
+        end == null ? values : range(keys.from(), keys.to(), beforeId, end.id() - 1);
+    return page(keys, rows, searched, rowsMax, end);
+  }
+
+  /**
+   * Finds the last row that a search looks at, so that its time has a limit.
+   *
+   * @param rows a condition and an order
+   * @return null if the search may look at all rows
+   */
+  private History.@Nullable Place searchEnd(History.Keys keys, String rows, List<Object> values)
+      throws SQLException {
+    List<History.Place> found = new ArrayList<>();
+    if (!keys.containing().isEmpty()) {
+      select(
+          sql.apply(SEARCH_END.formatted(rows)),
+          values,
+          row ->
+              found.add(new History.Place(row.getLong(1), ByteString.copyFrom(row.getBytes(2)))));
+    }
+    return found.isEmpty() ? null : found.getFirst();
+  }
+
+  /**
+   * Reads the first rows whose keys contain what is asked for.
+   *
+   * @param rows a condition and an order
+   * @param end where the condition ends the search; null if no row follows
+   */
+  private History.Page page(
+      History.Keys keys, String rows, List<Object> values, int rowsMax, History.@Nullable Place end)
+      throws SQLException {
+    boolean search = !keys.containing().isEmpty();
+    List<Object> all = new ArrayList<>(search ? List.of(keys.containing()) : List.of());
+    all.addAll(values);
+    all.add((long) rowsMax);
     List<BareRow> found = new ArrayList<>();
     select(
-        sql.apply(ROWS + rows.formatted(deletionsOnly ? " AND version = 0" : "")),
-        range(from, to, beforeId, afterId, (long) rowsMax),
+        sql.apply(ROWS + (search ? CONTAINS + " AND " : "") + rows + " LIMIT ?"),
+        all,
         row -> found.add(bareRow(row)));
-    return found;
+    return found.size() < rowsMax
+        ? new History.Page(found, end)
+        : new History.Page(found, new History.Place(found.getLast().id(), found.getLast().key()));
   }
 
   private static String range(@Nullable ByteString to) {

@@ -26,21 +26,14 @@ public abstract class QueriedHistory implements History {
   }
 
   @Override
-  public List<BareRow> at(long revision, ByteString from, @Nullable ByteString to, int rowsMax)
-      throws LogException {
-    return read(reads -> reads.at(revision, from, to, rowsMax));
+  public Page at(long revision, Keys keys, int rowsMax) throws LogException {
+    return read(reads -> reads.at(revision, keys, rowsMax));
   }
 
   @Override
-  public List<BareRow> changes(
-      long afterId,
-      long beforeId,
-      ByteString from,
-      @Nullable ByteString to,
-      boolean deletionsOnly,
-      int rowsMax)
+  public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    return read(reads -> reads.changes(afterId, beforeId, from, to, deletionsOnly, rowsMax));
+    return read(reads -> reads.changes(afterId, beforeId, keys, deletionsOnly, rowsMax));
   }
 
   @Override

@@ -74,7 +74,11 @@ final class SqliteReader implements AutoCloseable {
 
   /** Translates a statement that is written for every database. */
   static String sql(String statement) {
-    return statement.replace("{", "").replace("}", "").replace("GREATEST(", "max(");
+    return statement
+        .replace("{", "")
+        .replace("}", "")
+        .replace("GREATEST(", "max(")
+        .replace(HistoryReads.CONTAINS, "instr(`key`, ?) > 0");
   }
 
   /** Reads the history on this connection. */

@@ -1,0 +1,79 @@
+package dev.rowan.dialects;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.History.Keys;
+import dev.rowan.dialects.History.Page;
+import dev.rowan.dialects.History.Place;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** How every log must search its history for keys. */
+public abstract class HistorySearchContract extends HistoryContract {
+  private static final long NEWEST = Long.MAX_VALUE;
+
+  private static Keys containing(ByteString part) {
+    return new Keys(ByteString.EMPTY, null, part);
+  }
+
+  private static Place place(LogRow row) {
+    return new Place(row.id(), row.key());
+  }
+
+  @Test
+  void searchComparesBytes() throws LogException {
+    ByteString odd = ByteString.copyFrom(new byte[] {0, (byte) 0xff, '%'});
+    List<LogRow> rows =
+        List.of(
+            batches.put(bytes("a").concat(odd).concat(bytes("web")), bytes("v")),
+            batches.put("b/WEB", "v"),
+            batches.put("web", "v"));
+    History history = move(rows, 9);
+
+    assertThat(history.at(8, containing(bytes("web")), 10))
+        .isEqualTo(new Page(bare(List.of(rows.get(0), rows.get(2))), null));
+    assertThat(history.changes(0, NEWEST, containing(odd), false, 10))
+        .isEqualTo(new Page(bare(rows.subList(0, 1)), null));
+    assertThat(history.changes(0, NEWEST, containing(bytes("web")), false, 1))
+        .isEqualTo(new Page(bare(rows.subList(2, 3)), place(rows.get(2))));
+    assertThat(history.changes(0, NEWEST, containing(bytes("web")), true, 10))
+        .isEqualTo(Page.EMPTY);
+  }
+
+  /** From 10,000 rows on, they are searched in another order. */
+  @Test
+  void changesAreFoundAmongMany() throws LogException {
+    List<LogRow> rows =
+        IntStream.range(0, 11_000).mapToObj(i -> batches.put("key" + i % 1000, "v")).toList();
+    History history = move(rows, 20_000);
+    Keys some = Keys.range(bytes("key10"), bytes("key2"));
+
+    assertThat(changes(history)).isEqualTo(bare(rows.reversed().subList(0, 100)));
+    assertThat(history.changes(0, rows.get(20).id(), some, false, 1000).rows())
+        .isEqualTo(bare(rows.subList(10, 20).reversed()));
+  }
+
+  /** The last row of the range is named: the caller may not read other keys. */
+  @Test
+  void searchEndsEarlyAndNamesTheLastRowThatItLookedAt() throws LogException {
+    int most = History.SEARCHED_MAX;
+    List<LogRow> rows =
+        IntStream.range(0, most + 2).mapToObj(i -> batches.put("k%05d.".formatted(i), "")).toList();
+    History history = move(rows, 30_000);
+    Keys allButLast = new Keys(ByteString.EMPTY, rows.getLast().key(), bytes("0000."));
+    List<LogRow> wanted = List.of(rows.get(0), rows.get(most / 2), rows.get(most));
+
+    assertThat(history.at(29_999, allButLast, 10))
+        .isEqualTo(new Page(bare(wanted.subList(0, 2)), place(rows.get(most - 1))));
+    assertThat(history.changes(0, NEWEST, allButLast, false, 10))
+        .isEqualTo(new Page(bare(wanted.subList(1, 3).reversed()), place(rows.get(1))));
+    assertThat(history.changes(0, rows.get(1).id(), allButLast, false, 10))
+        .isEqualTo(new Page(bare(wanted.subList(0, 1)), null));
+    assertThat(history.at(29_999, containing(rows.get(most - 1).key()), 10).rows())
+        .containsExactly(BareRow.of(rows.get(most - 1)));
+    assertThat(history.changes(0, NEWEST, containing(rows.get(2).key()), false, 10).rows())
+        .containsExactly(BareRow.of(rows.get(2)));
+  }
+}
