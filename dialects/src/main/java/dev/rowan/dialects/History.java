@@ -33,6 +33,9 @@ public interface History {
   /** Bytes of a key that every database can index. */
   int KEY_BYTES_MAX = 2000;
 
+  /** One time is stored for this long, so a change may be this much later than its time. */
+  Duration TIME_PRECISION = Duration.ofSeconds(1);
+
   /**
    * How much the clocks of instances may differ, or one clock may be set back. Times are at most so
    * much too late. A time that lies further in the future is wrong.

@@ -1,7 +1,7 @@
 package dev.rowan.commit;
 
 import dev.rowan.dialects.Batch;
-import java.time.Duration;
+import dev.rowan.dialects.History;
 import java.util.function.LongSupplier;
 
 /**
@@ -12,7 +12,7 @@ final class CommitClock {
   /** No time. */
   private static final long NONE = 0;
 
-  private static final long PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long PERIOD_NANOS = History.TIME_PRECISION.toNanos();
 
   private final LongSupplier millis;
   private final LongSupplier nanoTime;

@@ -20,9 +20,6 @@ final class Moments {
   /** The revision of an empty store. */
   private static final long FIRST = 1;
 
-  /** A change may be this much later than its stored time. */
-  private static final long PRECISION_MILLIS = 1_000;
-
   private final RevisionLog log;
   private final @Nullable HistoryConfig config;
 
@@ -78,15 +75,18 @@ final class Moments {
   /** The revision after which all changes since a moment come, and perhaps some just before it. */
   long since(Moment asked, KeyIndexView view) throws LogException {
     long revision = revision(asked, view);
-    if (asked.getRevision() > 0 || asked.getTimeMs() <= PRECISION_MILLIS) {
+    long earlierMillis = asked.getTimeMs() - History.TIME_PRECISION.toMillis();
+    if (asked.getRevision() > 0 || earlierMillis <= 0) {
       return revision;
     }
-    Moment earlier = asked.toBuilder().setTimeMs(asked.getTimeMs() - PRECISION_MILLIS).build();
+    long oldest = oldest(view);
+    long earlier;
     try {
-      return Math.min(revision, Math.max(revision(earlier, view), oldest(view)));
+      earlier = revision(asked.toBuilder().setTimeMs(earlierMillis).build(), view);
     } catch (PastRefusal e) {
-      return revision; // the known times begin in this second
+      earlier = firstAfter(earlierMillis, oldest, revision) - 1; // known times begin in between
     }
+    return Math.min(revision, Math.max(earlier, oldest));
   }
 
   private PastRefusal afterLast(KeyIndexView view) throws LogException {
@@ -123,18 +123,24 @@ final class Moments {
     return FIRST;
   }
 
-  /** Searches for the first known time, because the store is older than that. */
-  private PastRefusal beforeTimes(long timeMillis, long oldest, long newest) throws LogException {
+  /** Searches for the first revision with a known time after this one; else returns the newest. */
+  private long firstAfter(long timeMillis, long oldest, long newest) throws LogException {
     long from = oldest;
     long to = newest;
     while (from < to) {
       long middle = (from + to) / 2;
-      if (times(new long[] {middle})[0] == 0) {
+      if (times(new long[] {middle})[0] <= timeMillis) {
         from = middle + 1;
       } else {
         to = middle;
       }
     }
+    return from;
+  }
+
+  /** Names the first known time, because the store is older than that. */
+  private PastRefusal beforeTimes(long timeMillis, long oldest, long newest) throws LogException {
+    long from = firstAfter(0, oldest, newest);
     return times(new long[] {from})[0] == 0
         ? unknown(timeMillis, oldest)
         : PastRefusal.outOfRange(

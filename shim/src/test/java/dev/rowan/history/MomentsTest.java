@@ -66,6 +66,21 @@ class MomentsTest {
     }
   }
 
+  @Test
+  void changesSinceATimeIncludeThoseOfTheFirstSecondThatHasTimes() throws Exception {
+    Instant second = Instant.now().minusSeconds(100);
+    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+      Batches batches = new Batches(log.head());
+      log.append(batches.next(batches.put("a", "1")));
+      log.keepHistory(List.of());
+      log.append(batches.at(second, batches.put("a", "2")));
+      log.append(batches.next(batches.put("a", "3")));
+    }
+    try (SmallStore store = SmallStore.keeping(folder)) {
+      assertThat(changedSince(past(store, ALL), second.plusMillis(500))).containsExactly(4L, 3L);
+    }
+  }
+
   private static List<Long> changedSince(PastStore past, Instant time) throws Exception {
     Moment since = Moment.newBuilder().setTimeMs(time.toEpochMilli()).build();
     var request = HistoryChangesRequest.newBuilder().setKey(bytes("a")).setSince(since).build();
