@@ -1,7 +1,6 @@
 package dev.rowan.etcd;
 
 import com.google.protobuf.ByteString;
-import java.util.Arrays;
 
 /** Chooses keys of a range by what they contain, or by the namespace of Kubernetes. Immutable. */
 public final class KeySelection {
@@ -73,10 +72,14 @@ public final class KeySelection {
     return false;
   }
 
-  /** Most keys differ in the first byte, and a search may pass a million keys. */
+  /** Compares from the end: namespaces often begin alike, and a search may pass a million keys. */
   private static boolean isAt(byte[] key, int at, byte[] part) {
-    return part.length == 0
-        || (key[at] == part[0] && Arrays.equals(key, at, at + part.length, part, 0, part.length));
+    for (int i = part.length - 1; i >= 0; i--) {
+      if (key[at + i] != part[i]) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static int lastSlash(byte[] key, int before) {

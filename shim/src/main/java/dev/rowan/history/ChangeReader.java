@@ -9,6 +9,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.etcd.KeyRange;
 import dev.rowan.index.KeyIndexView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -51,9 +52,9 @@ final class ChangeReader {
    * Reads a page.
    *
    * @param rowsMax below {@link History#ROWS_MAX}
-   * @param time to look for rows that pass the filter
+   * @param search time to look for rows in the history, after the index is searched
    */
-  PastPage read(KeyIndexView view, Query query, int rowsMax, TimeLimit time)
+  PastPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
       throws LogException, PastRows.GoneException {
     History history = log.history();
     NavigableMap<Long, Place> found = indexed(view, query, rowsMax + 1);
@@ -62,7 +63,7 @@ final class ChangeReader {
     History.Place last =
         history == null
             ? null
-            : addMoved(history, query.between(after, query.beforeId), found, rowsMax, time);
+            : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
     // The history's rows may end before the query does. The index's must not go beyond.
     List<Place> newest =
         List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
@@ -80,8 +81,9 @@ final class ChangeReader {
    * @return the last row that was looked at; null if no row follows
    */
   private static History.@Nullable Place addMoved(
-      History history, Query query, NavigableMap<Long, Place> found, int rowsMax, TimeLimit time)
+      History history, Query query, NavigableMap<Long, Place> found, int rowsMax, Duration search)
       throws LogException {
+    TimeLimit time = TimeLimit.of(search);
     int batch = query.wanted.batch(rowsMax, History.ROWS_MAX);
     Query rest = query;
     while (true) {

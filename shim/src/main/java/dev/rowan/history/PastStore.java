@@ -145,7 +145,7 @@ public final class PastStore {
     int rowsMax = rowsMax(request.getLimit());
     return attempt(view -> {
       long revision = moments.revision(request.getAt(), view);
-      PastPage found = states.read(view, revision, wanted, rowsMax, TimeLimit.of(SEARCH_MAX));
+      PastPage found = states.read(view, revision, wanted, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
       requireKept(revision, wanted, found, view);
       long oldest = moments.oldest(view);
@@ -216,7 +216,7 @@ public final class PastStore {
               RowId.last(since),
               before(view, request, wanted.range(), until),
               request.getDeletionsOnly());
-      PastPage found = changes.read(view, query, rowsMax, TimeLimit.of(SEARCH_MAX));
+      PastPage found = changes.read(view, query, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
       requireAllSince(since, wanted, view);
       long oldest = moments.oldest(view);
@@ -296,8 +296,7 @@ public final class PastStore {
       throws LogException {
     return attempt(
             view -> {
-              PastPage page =
-                  states.read(view, revision, wanted, ROWS_MAX, TimeLimit.of(SEARCH_MAX));
+              PastPage page = states.read(view, revision, wanted, ROWS_MAX, SEARCH_MAX);
               visitor.take(page.rows(), view);
               requireKept(revision, wanted, page, view);
               return Optional.ofNullable(page.last());
@@ -320,7 +319,7 @@ public final class PastStore {
       throws LogException {
     ChangeReader.Query query = new ChangeReader.Query(wanted, RowId.last(since), beforeId, true);
     return attempt(view -> {
-      PastPage page = changes.read(view, query, ROWS_MAX, TimeLimit.of(SEARCH_MAX));
+      PastPage page = changes.read(view, query, ROWS_MAX, SEARCH_MAX);
       visitor.take(page.rows(), view);
       requireAllSince(since, wanted, view);
       History.Place last = page.last();

@@ -8,6 +8,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.index.KeyEntry;
 import dev.rowan.index.KeyIndexView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -49,10 +50,11 @@ final class StateReader {
    *
    * @param view the newest one, or an older one
    * @param rowsMax below {@link History#ROWS_MAX}
-   * @param time to look for rows that pass the filter
+   * @param search time to look for rows that pass the filter
    */
-  PastPage read(KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, TimeLimit time)
+  PastPage read(KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
       throws LogException, PastRows.GoneException {
+    TimeLimit time = TimeLimit.of(search);
     boolean compacted = revision < view.compactRevision();
     History history = compacted ? log.history() : null;
     Predicate<byte[]> kept = compacted ? KeptKeys.of(history)::keeps : _ -> true;

@@ -78,8 +78,7 @@ class SearchTest {
 
     for (long before = Long.MAX_VALUE; before > 0; ) {
       ChangeReader.Query query = new ChangeReader.Query(SHOP, 0, before, false);
-      PastPage page =
-          reader.read(store.view(), query, rowsMax, TimeLimit.of(Duration.ofSeconds(seconds)));
+      PastPage page = reader.read(store.view(), query, rowsMax, Duration.ofSeconds(seconds));
       page.rows().forEach(row -> found.add(row.id()));
       before = page.last() == null ? 0 : page.last().id();
     }
@@ -95,8 +94,8 @@ class SearchTest {
     List<Long> found = new ArrayList<>();
 
     for (KeysWanted left = SHOP; left != null; ) {
-      TimeLimit time = TimeLimit.of(Duration.ofSeconds(seconds));
-      PastPage page = reader.read(store.view(), created, left, rowsMax, time);
+      PastPage page =
+          reader.read(store.view(), created, left, rowsMax, Duration.ofSeconds(seconds));
       page.rows().forEach(row -> found.add(row.id()));
       left = page.last() == null ? null : left.startingAt(page.last().nextKey());
     }
