@@ -37,6 +37,7 @@ func measureConsole(size sizes) error {
 		return err
 	}
 	at, deleted, changed := object{"revision": past}, object{"namespace": "team-20"}, object{"namespace": "team-10"}
+	quiet := object{"namespace": "team-05"}
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\n\n%d keys, each view %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
 		machine(), size.million, repeats)
@@ -51,7 +52,9 @@ func measureConsole(size sizes) error {
 		{"a deleted namespace as it was", "range", page(object{"filter": deleted, "at": at})},
 		{"changes of a key", "changes", object{"key": key, "limit": 100}},
 		{"changes of a namespace", "changes", page(object{"filter": changed, "since": at})},
+		{"changes of a namespace that has long been quiet", "changes", page(object{"filter": quiet})},
 		{"deleted", "changes", page(object{"deletions_only": true})},
+		{"deleted in a namespace that lost nothing", "changes", page(object{"filter": quiet, "deletions_only": true})},
 	} {
 		took, err := timesOf("http://"+i.address+"/v3/history/"+view.path, view.request)
 		if err != nil {
