@@ -213,7 +213,7 @@ public final class Pruner {
   private void finish() {
     List<Waiting> done = new ArrayList<>();
     synchronized (this) {
-      prunedTo = pruningTo;
+      prunedTo = Math.max(prunedTo, pruningTo); // a failed step that is retried ends up here twice
       pruningTo = -1;
       waiting.removeIf(w -> w.compactRevision <= prunedTo && done.add(w));
     }

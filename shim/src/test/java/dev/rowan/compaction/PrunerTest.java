@@ -127,6 +127,28 @@ class PrunerTest {
   }
 
   @Test
+  void runThatIsScheduledTwiceBeginsOnce() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      AtomicInteger searches = new AtomicInteger();
+      Pruner pruner = pruner(store, timer, 1, _ -> searches.incrementAndGet() > 0);
+      Semaphore scheduled = new Semaphore(0);
+      Reply reply = new Reply();
+
+      timer.execute(scheduled::acquireUninterruptibly);
+      pruner.compacted();
+      pruner.afterPruning(reply).onNext("compacted");
+      scheduled.release();
+
+      await().until(() -> reply.completed);
+      assertThat(searches).hasValue(1);
+    }
+  }
+
+  @Test
   void clientThatWaitsBringsADelayedRunForward() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
