@@ -123,10 +123,12 @@ final class Moments {
     return FIRST;
   }
 
-  /** Searches for the first revision with a known time after this one; else returns the newest. */
+  /**
+   * Searches for the first revision with a known time after this one; {@code newest + 1} if none.
+   */
   private long firstAfter(long timeMillis, long oldest, long newest) throws LogException {
     long from = oldest;
-    long to = newest;
+    long to = newest + 1;
     while (from < to) {
       long middle = (from + to) / 2;
       if (times(new long[] {middle})[0] <= timeMillis) {
@@ -141,7 +143,7 @@ final class Moments {
   /** Names the first known time, because the store is older than that. */
   private PastRefusal beforeTimes(long timeMillis, long oldest, long newest) throws LogException {
     long from = firstAfter(0, oldest, newest);
-    return times(new long[] {from})[0] == 0
+    return from > newest
         ? unknown(timeMillis, oldest)
         : PastRefusal.outOfRange(
             "the store doesn't know which revision it had at "
