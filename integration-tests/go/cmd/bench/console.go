@@ -112,10 +112,14 @@ func timesOf(url string, request object) ([]float64, error) {
 	return took, nil
 }
 
-// search continues as the console does, until an answer has rows or is the last one.
+// search continues as the console does, until an answer has rows or is the last one. If a later page has the rows, the
+// console goes to that page's address and requests it again.
 func search(url string, request object) error {
-	for {
+	for first := true; ; first = false {
 		answer, err := post(url, request)
+		if err == nil && answer["rows"] != nil && !first {
+			_, err = post(url, request)
+		}
 		if err != nil || answer["rows"] != nil || answer["more"] == nil {
 			return err
 		}
@@ -141,5 +145,6 @@ func post(url string, request object) (answer object, err error) {
 	if err != nil || response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s (%v)", response.Status, text, err)
 	}
-	return answer, json.Unmarshal(text, &answer)
+	err = json.Unmarshal(text, &answer)
+	return answer, err
 }

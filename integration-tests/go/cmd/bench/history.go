@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,9 @@ const collected = time.Minute
 
 // leftRevisions is how many revisions each compaction leaves: pruning goes on while the server is measured.
 const leftRevisions = 2_000
+
+// turns is how often a round repeats each workload. One pair of runs can differ by a fifth where both servers do the same.
+const turns = 3
 
 func rowanWith(name string, flags ...string) system {
 	return system{name, false, func(data, address, _ string) []string {
@@ -38,8 +42,8 @@ func measureHistory(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. Each second, a compaction leaves %d revisions. Median of %d rounds, latencies p50 / p99.\n\n",
-		machine(), size.memoryKeys, leftRevisions, *rounds)
+	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. Each second, a compaction leaves %d revisions. Median of %d runs, latencies p50 / p99.\n\n",
+		machine(), size.memoryKeys, leftRevisions, (*rounds)*turns)
 	writeRows(&text, selected, results, selected[0].name)
 	return report(text.String())
 }
@@ -62,20 +66,25 @@ func measureInTurns(selected []system, size sizes, r results) error {
 		defer i.close()
 		servers = append(servers, i)
 	}
-	for _, w := range []writes{
+	workloads := []writes{
 		{"", "fill", "/registry/kept/", 64, 0, size.memoryKeys},
 		{"", "create,update,delete", "/registry/warm/", 64, size.warm / 2, 0},
-		{"create-64", "create", "/registry/load/", 64, 2 * size.ops, 0},
-		{"update-64", "update", "/registry/load/", 64, 2 * size.ops, 0},
-		{"delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0},
-		{"create-1", "create", "/registry/lone/", 1, 5 * size.lone, 0},
-		{"update-1", "update", "/registry/lone/", 1, 5 * size.lone, 0},
-	} {
+	}
+	for range turns {
+		workloads = append(workloads,
+			writes{"create-64", "create", "/registry/load/", 64, 2 * size.ops, 0},
+			writes{"update-64", "update", "/registry/load/", 64, 2 * size.ops, 0},
+			writes{"delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0},
+			writes{"create-1", "create", "/registry/lone/", 1, 2 * size.lone, 0},
+			writes{"update-1", "update", "/registry/lone/", 1, 2 * size.lone, 0})
+	}
+	for _, w := range workloads {
 		for _, i := range servers {
 			if err := i.measureWrites(w, r); err != nil {
 				return fmt.Errorf("%s: %w", i.system.name, err)
 			}
 		}
+		slices.Reverse(servers) // the second one finds the disk busy
 	}
 	time.Sleep(collected)
 	for _, i := range servers {
