@@ -98,12 +98,7 @@ public interface History {
    * @param to key after the last one; null for no end
    * @param containing bytes that each key contains; empty for all keys of the range
    */
-  record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {
-    /** All keys of a range. */
-    public static Keys range(ByteString from, @Nullable ByteString to) {
-      return new Keys(from, to, ByteString.EMPTY);
-    }
-  }
+  record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {}
 
   /** Where a row stands in the order of ids, and in that of keys. */
   record Place(long id, ByteString key) {
@@ -116,7 +111,8 @@ public interface History {
   /**
    * Rows of a read. A search for keys that contain some bytes may end before it has found any.
    *
-   * @param last the row of the range after which the next read continues; null if no row follows
+   * @param last where the next read continues; null if no row follows. A search for changes may end
+   *     with a whole revision: then this has the revision's first id and an empty key
    */
   record Page(List<BareRow> rows, @Nullable Place last) {
     public static final Page EMPTY = new Page(List.of(), null);

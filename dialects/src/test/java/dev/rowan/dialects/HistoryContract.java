@@ -1,6 +1,5 @@
 package dev.rowan.dialects;
 
-import static dev.rowan.dialects.History.Keys.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What every log must do that keeps a history. */
@@ -23,6 +23,10 @@ public abstract class HistoryContract extends HistoryTimesContract {
 
   static ByteString bytes(String key) {
     return ByteString.copyFromUtf8(key);
+  }
+
+  static History.Keys range(ByteString from, @Nullable ByteString to) {
+    return new History.Keys(from, to, ByteString.EMPTY);
   }
 
   /** Appends changes of three keys, and compacts them. "b" is deleted, "c" has one row only. */

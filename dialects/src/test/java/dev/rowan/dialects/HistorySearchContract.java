@@ -48,16 +48,16 @@ public abstract class HistorySearchContract extends HistoryContract {
     List<LogRow> rows =
         IntStream.range(0, 11_000).mapToObj(i -> batches.put("key" + i % 1000, "v")).toList();
     History history = move(rows, 20_000);
-    Keys some = Keys.range(bytes("key10"), bytes("key2"));
+    Keys some = range(bytes("key10"), bytes("key2"));
 
     assertThat(changes(history)).isEqualTo(bare(rows.reversed().subList(0, 100)));
     assertThat(history.changes(0, rows.get(20).id(), some, false, 1000).rows())
         .isEqualTo(bare(rows.subList(10, 20).reversed()));
   }
 
-  /** The last row of the range is named: the caller may not read other keys. */
+  /** It names no key outside of the range, which the caller may not read. */
   @Test
-  void searchEndsEarlyAndNamesTheLastRowThatItLookedAt() throws LogException {
+  void searchEndsEarlyAndSaysWhereToContinue() throws LogException {
     int most = History.SEARCHED_MAX;
     List<LogRow> rows =
         IntStream.range(0, most + 2).mapToObj(i -> batches.put("k%05d.".formatted(i), "")).toList();
@@ -68,8 +68,11 @@ public abstract class HistorySearchContract extends HistoryContract {
     assertThat(history.at(29_999, allButLast, 10))
         .isEqualTo(new Page(bare(wanted.subList(0, 2)), place(rows.get(most - 1))));
     assertThat(history.changes(0, NEWEST, allButLast, false, 10))
-        .isEqualTo(new Page(bare(wanted.subList(1, 3).reversed()), place(rows.get(1))));
-    assertThat(history.changes(0, rows.get(1).id(), allButLast, false, 10))
+        .isEqualTo(
+            new Page(
+                bare(wanted.subList(1, 3).reversed()),
+                new Place(rows.get(2).id(), ByteString.EMPTY)));
+    assertThat(history.changes(0, rows.get(2).id(), allButLast, false, 10))
         .isEqualTo(new Page(bare(wanted.subList(0, 1)), null));
     assertThat(history.at(29_999, containing(rows.get(most - 1).key()), 10).rows())
         .containsExactly(BareRow.of(rows.get(most - 1)));

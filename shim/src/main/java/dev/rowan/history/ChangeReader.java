@@ -45,7 +45,7 @@ final class ChangeReader {
   }
 
   /** A change that was found; the history's rows come with their columns. */
-  private record Place(
+  private record Change(
       long id, ByteString key, boolean deleted, long previousId, @Nullable BareRow row) {}
 
   /**
@@ -57,7 +57,7 @@ final class ChangeReader {
   PastPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
       throws LogException, PastRows.GoneException {
     History history = log.history();
-    NavigableMap<Long, Place> found = indexed(view, query, rowsMax + 1);
+    NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
     // If the index has more than a page, older rows of the history can't be part of it.
     long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
     History.Place last =
@@ -65,7 +65,7 @@ final class ChangeReader {
             ? null
             : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
     // The history's rows may end before the query does. The index's must not go beyond.
-    List<Place> newest =
+    List<Change> newest =
         List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
     if (newest.size() > rowsMax) {
       newest = newest.subList(0, rowsMax);
@@ -81,7 +81,7 @@ final class ChangeReader {
    * @return the last row that was looked at; null if no row follows
    */
   private static History.@Nullable Place addMoved(
-      History history, Query query, NavigableMap<Long, Place> found, int rowsMax, Duration search)
+      History history, Query query, NavigableMap<Long, Change> found, int rowsMax, Duration search)
       throws LogException {
     TimeLimit time = TimeLimit.of(search);
     int batch = query.wanted.batch(rowsMax, History.ROWS_MAX);
@@ -90,7 +90,7 @@ final class ChangeReader {
       History.Page moved = moved(history, rest, batch);
       for (BareRow row : moved.rows()) {
         if (query.wanted.passes(row.key().toByteArray())) {
-          found.putIfAbsent(row.id(), new Place(row.id(), row.key(), row.deleted(), 0, row));
+          found.putIfAbsent(row.id(), new Change(row.id(), row.key(), row.deleted(), 0, row));
         }
       }
       History.Place last = moved.last();
@@ -109,7 +109,7 @@ final class ChangeReader {
             RowId.first(revision) - 1,
             RowId.last(revision) + 1,
             false);
-    NavigableMap<Long, Place> found = indexed(view, query, 1);
+    NavigableMap<Long, Change> found = indexed(view, query, 1);
     if (!found.isEmpty()) {
       return found.firstKey();
     }
@@ -127,8 +127,8 @@ final class ChangeReader {
    * Finds the newest changes in the index. It looks at the last revisions first, and then at more
    * and more, because the index is ordered by key.
    */
-  private static NavigableMap<Long, Place> indexed(KeyIndexView view, Query query, int rowsMax) {
-    NavigableMap<Long, Place> newest = new TreeMap<>();
+  private static NavigableMap<Long, Change> indexed(KeyIndexView view, Query query, int rowsMax) {
+    NavigableMap<Long, Change> newest = new TreeMap<>();
     KeyIndexView.ChangeVisitor visitor =
         (entry, id, deletion, previousId) -> {
           boolean asked =
@@ -137,7 +137,7 @@ final class ChangeReader {
               && (newest.size() < rowsMax || id > newest.firstKey())
               && query.wanted.passes(entry.key())) {
             ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
-            newest.put(id, new Place(id, key, deletion, previousId, null));
+            newest.put(id, new Change(id, key, deletion, previousId, null));
             if (newest.size() > rowsMax) {
               newest.pollFirstEntry();
             }
@@ -162,44 +162,44 @@ final class ChangeReader {
    * for a while after they are deleted. These are left out.
    */
   private List<PastPage.Found> complete(
-      KeyIndexView view, List<Place> places, @Nullable History history)
+      KeyIndexView view, List<Change> changes, @Nullable History history)
       throws LogException, PastRows.GoneException {
-    long[] ids = places.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
+    long[] ids = changes.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
     Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
-    Map<Long, BareRow> deleted = deleted(places, history);
+    Map<Long, BareRow> deleted = deleted(changes, history);
     KeptKeys kept = KeptKeys.of(history);
-    List<PastPage.Found> found = new ArrayList<>(places.size());
-    for (Place place : places) {
-      boolean inLog = toRead(place) != 0;
-      BareRow content = inLog ? read.next() : place.deleted ? deleted.get(place.id) : place.row;
+    List<PastPage.Found> found = new ArrayList<>(changes.size());
+    for (Change change : changes) {
+      boolean inLog = toRead(change) != 0;
+      BareRow content = inLog ? read.next() : change.deleted ? deleted.get(change.id) : change.row;
       boolean gone = inLog && content == null;
-      boolean compacted = RowId.revision(place.id) <= view.compactRevision();
-      if (gone && (!compacted || kept.keeps(place.key.toByteArray()))) {
+      boolean compacted = RowId.revision(change.id) <= view.compactRevision();
+      if (gone && (!compacted || kept.keeps(change.key.toByteArray()))) {
         throw new PastRows.GoneException();
       }
-      if (!gone || place.deleted) {
-        found.add(new PastPage.Found(place.id, place.key, place.deleted, content));
+      if (!gone || change.deleted) {
+        found.add(new PastPage.Found(change.id, change.key, change.deleted, content));
       }
     }
     return found;
   }
 
   /** The id of the row that has the content of a change of the index; 0 if it isn't known. */
-  private static long toRead(Place place) {
-    return place.deleted ? place.previousId : place.row == null ? place.id : 0;
+  private static long toRead(Change change) {
+    return change.deleted ? change.previousId : change.row == null ? change.id : 0;
   }
 
   /** What was deleted by those deletions whose key's earlier rows are in the history. */
-  private static Map<Long, BareRow> deleted(List<Place> places, @Nullable History history)
+  private static Map<Long, BareRow> deleted(List<Change> changes, @Nullable History history)
       throws LogException {
-    List<Place> deletions =
-        places.stream().filter(place -> place.deleted && place.previousId == 0).toList();
+    List<Change> deletions =
+        changes.stream().filter(change -> change.deleted && change.previousId == 0).toList();
     Map<Long, BareRow> deleted = new HashMap<>();
     if (history != null && !deletions.isEmpty()) {
-      long[] ids = deletions.stream().mapToLong(Place::id).toArray();
-      Iterator<Place> next = deletions.iterator();
+      long[] ids = deletions.stream().mapToLong(Change::id).toArray();
+      Iterator<Change> next = deletions.iterator();
       for (@Nullable BareRow row :
-          history.before(deletions.stream().map(Place::key).toList(), ids)) {
+          history.before(deletions.stream().map(Change::key).toList(), ids)) {
         long id = next.next().id;
         if (row != null && !row.deleted()) {
           deleted.put(id, row);

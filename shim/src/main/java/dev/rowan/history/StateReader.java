@@ -42,7 +42,7 @@ final class StateReader {
   }
 
   /** A key's row. The history's come with their columns. */
-  private record Place(ByteString key, long id, @Nullable BareRow row) {}
+  private record KeyRow(ByteString key, long id, @Nullable BareRow row) {}
 
   /**
    * Reads a page. Keys that the history doesn't keep are left out of ranges at compacted revisions,
@@ -59,7 +59,7 @@ final class StateReader {
     History history = compacted ? log.history() : null;
     Predicate<byte[]> kept = compacted ? KeptKeys.of(history)::keeps : _ -> true;
     Predicate<byte[]> filter = wanted.range().single() ? wanted::passes : kept.and(wanted::passes);
-    List<Place> found = new ArrayList<>();
+    List<KeyRow> found = new ArrayList<>();
     ByteString from = wanted.from();
     History.Place last;
     do {
@@ -72,7 +72,7 @@ final class StateReader {
       last = moved.last();
       // The history's rows may end before the range does. The index's must not go beyond.
       ByteString to = last == null ? wanted.to() : last.nextKey();
-      List<Place> merged =
+      List<KeyRow> merged =
           merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);
       if (merged.size() > missing) {
         merged = merged.subList(0, missing);
@@ -84,28 +84,28 @@ final class StateReader {
     return new PastPage(complete(found, kept), last);
   }
 
-  private static List<Place> indexed(
+  private static List<KeyRow> indexed(
       KeyIndexView view,
       long revision,
       ByteString from,
       @Nullable ByteString to,
       Predicate<byte[]> filter,
       int max) {
-    List<Place> places = new ArrayList<>();
+    List<KeyRow> keyRows = new ArrayList<>();
     KeyIndexView.RowVisitor visitor =
         (KeyEntry entry, long id) -> {
           if (filter.test(entry.key())) {
-            places.add(new Place(UnsafeByteOperations.unsafeWrap(entry.key()), id, null));
+            keyRows.add(new KeyRow(UnsafeByteOperations.unsafeWrap(entry.key()), id, null));
           }
-          return places.size() < max;
+          return keyRows.size() < max;
         };
     view.forEachAt(from.toByteArray(), to == null ? null : to.toByteArray(), revision, visitor);
-    return places;
+    return keyRows;
   }
 
-  private static List<Place> merge(
-      List<Place> indexed, List<BareRow> moved, Predicate<byte[]> filter) {
-    List<Place> merged = new ArrayList<>(indexed.size() + moved.size());
+  private static List<KeyRow> merge(
+      List<KeyRow> indexed, List<BareRow> moved, Predicate<byte[]> filter) {
+    List<KeyRow> merged = new ArrayList<>(indexed.size() + moved.size());
     int next = 0;
     for (BareRow row : moved) {
       int order = -1;
@@ -114,7 +114,7 @@ final class StateReader {
       }
       boolean twice = next < indexed.size() && order == 0;
       if (!twice && filter.test(row.key().toByteArray())) {
-        merged.add(new Place(row.key(), row.id(), row));
+        merged.add(new KeyRow(row.key(), row.id(), row));
       }
     }
     merged.addAll(indexed.subList(next, indexed.size()));
@@ -125,16 +125,17 @@ final class StateReader {
     return ByteString.unsignedLexicographicalComparator().compare(a, b);
   }
 
-  private List<PastPage.Found> complete(List<Place> places, Predicate<byte[]> kept)
+  private List<PastPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> kept)
       throws LogException, PastRows.GoneException {
-    long[] ids = places.stream().filter(place -> place.row == null).mapToLong(Place::id).toArray();
+    long[] ids =
+        keyRows.stream().filter(keyRow -> keyRow.row == null).mapToLong(KeyRow::id).toArray();
     Iterator<@Nullable BareRow> indexed = rows.bare(ids).iterator();
-    List<PastPage.Found> found = new ArrayList<>(places.size());
-    for (Place place : places) {
-      BareRow row = place.row == null ? indexed.next() : place.row;
+    List<PastPage.Found> found = new ArrayList<>(keyRows.size());
+    for (KeyRow keyRow : keyRows) {
+      BareRow row = keyRow.row == null ? indexed.next() : keyRow.row;
       if (row != null) {
         found.add(PastPage.Found.put(row));
-      } else if (kept.test(place.key.toByteArray())) {
+      } else if (kept.test(keyRow.key.toByteArray())) {
         throw new PastRows.GoneException();
       }
     }

@@ -52,7 +52,7 @@ class SearchTest {
     pastRows = new PastRows(store.log, store.state.values());
   }
 
-  /** A few keys have the namespace's name in another place. */
+  /** The database finds a longer name too, which the filter leaves out. */
   private static String key(int number) {
     String namespace = number % 3_000 == 0 ? "shop" : number % 100 == 1 ? "shopping" : "other";
     return "/registry/kind%05d/%s/web".formatted(number, namespace);

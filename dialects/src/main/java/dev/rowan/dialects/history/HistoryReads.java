@@ -43,13 +43,7 @@ public final class HistoryReads {
   private static final String ROWS =
       "SELECT " + COLUMNS + "value_bytes, end_revision FROM {history} WHERE ";
 
-  private static final String STATE = " AND end_revision > ? AND id <= ?";
-
-  private static final String BY_KEY = " ORDER BY `key`";
-
-  private static final String BETWEEN = " AND id < ? AND id > ?";
-
-  private static final String NEWEST = " ORDER BY id DESC";
+  private static final String STATE = " AND end_revision > ? AND id <= ? ORDER BY `key`";
 
   /** An expression in place of a column keeps a database from choosing the column's index. */
   private static final String UNINDEXED_ID = "id + 0";
@@ -155,10 +149,11 @@ public final class HistoryReads {
 
   /** Reads what {@link History#at} returns. */
   public History.Page at(long revision, History.Keys keys, int rowsMax) throws SQLException {
-    History.Place end = searchEnd(keys, range(keys.to()) + BY_KEY, range(keys.from(), keys.to()));
+    History.Place end =
+        searchEnd(keys, range(keys.to()) + " ORDER BY `key`", range(keys.from(), keys.to()));
     ByteString to = end == null ? keys.to() : end.nextKey();
     List<Object> values = range(keys.from(), to, revision, RowId.last(revision));
-    return page(keys, range(to) + STATE + BY_KEY, values, rowsMax, end);
+    return page(keys, range(to) + STATE, values, rowsMax, end);
   }
 
   /** Reads what {@link History#changes} returns. */
@@ -166,16 +161,25 @@ public final class HistoryReads {
       long afterId, long beforeId, History.Keys keys, boolean deletionsOnly, int rowsMax)
       throws SQLException {
     String range = range(keys.to());
-    String newest = BETWEEN + (deletionsOnly ? " AND version = 0" : "") + NEWEST;
-    List<Object> values = range(keys.from(), keys.to(), beforeId, afterId);
     if (number(COUNT.formatted(range), range(keys.from(), keys.to()).toArray()) < SORTED_MAX) {
-      return page(keys, range + newest.replace("id", UNINDEXED_ID), values, rowsMax, null);
+      List<Object> values = range(keys.from(), keys.to(), beforeId, afterId);
+      return page(
+          keys, range + " AND " + newest(UNINDEXED_ID, deletionsOnly), values, rowsMax, null);
     }
-    String rows = range.replace("`key`", UNINDEXED_KEY) + newest;
-    History.Place end = searchEnd(keys, rows, values);
-    List<Object> searched =
-        end == null ? values : range(keys.from(), keys.to(), beforeId, end.id() - 1);
-    return page(keys, rows, searched, rowsMax, end);
+    String newest = newest("id", deletionsOnly);
+    History.Place last = searchEnd(keys, newest, List.of(beforeId, afterId));
+    // That row may be outside of the range, so its key isn't passed on.
+    long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
+    History.Place end = firstId > afterId ? new History.Place(firstId, ByteString.EMPTY) : null;
+    List<Object> values = range(keys.from(), keys.to(), beforeId, Math.max(afterId, firstId - 1));
+    String rows = range.replace("`key`", UNINDEXED_KEY) + " AND " + newest;
+    return page(keys, rows, values, rowsMax, end);
+  }
+
+  /** The condition and the order of changes between two ids. */
+  private static String newest(String id, boolean deletionsOnly) {
+    return "%1$s < ? AND %1$s > ?%2$s ORDER BY %1$s DESC"
+        .formatted(id, deletionsOnly ? " AND version = 0" : "");
   }
 
   /**

@@ -30,7 +30,7 @@ async function list(place, signal, deletionsOnly) {
       ...(after && {before_revision: beforeRevision, before_key: btoa(beforeKey.join(':'))}),
     }, signal);
   };
-  const next = found => found.more && {page: `${found.before_revision}:${atob(found.before_key)}`};
+  const next = found => found.more && {page: `${found.before_revision}:${atob(found.before_key ?? '')}`};
   let answer;
   try {
     answer = await ask({page});
