@@ -23,7 +23,7 @@ const collected = time.Minute
 const leftRevisions = 2_000
 
 // turns is how often a round repeats each workload. One pair of runs can differ by a fifth where both servers do the same.
-const turns = 3
+const turns = 2
 
 func rowanWith(name string, flags ...string) system {
 	return system{name, false, func(data, address, _ string) []string {
@@ -42,7 +42,7 @@ func measureHistory(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. Each second, a compaction leaves %d revisions. Median of %d runs, latencies p50 / p99.\n\n",
+	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. A compaction leaves %d revisions. Median of %d runs, latencies p50 / p99.\n\n",
 		machine(), size.memoryKeys, leftRevisions, (*rounds)*turns)
 	writeRows(&text, selected, results, selected[0].name)
 	return report(text.String())
@@ -52,6 +52,7 @@ func measureHistory(size sizes) error {
 type writes struct {
 	id, workloads, prefix string
 	clients, n, keys      int
+	compacted             bool // each second, so that the rows move while the writes are measured
 }
 
 // measureInTurns gives each workload to one server right after the other. A machine's speed changes within minutes by more
@@ -67,16 +68,18 @@ func measureInTurns(selected []system, size sizes, r results) error {
 		servers = append(servers, i)
 	}
 	workloads := []writes{
-		{"", "fill", "/registry/kept/", 64, 0, size.memoryKeys},
-		{"", "create,update,delete", "/registry/warm/", 64, size.warm / 2, 0},
+		{"", "fill", "/registry/kept/", 64, 0, size.memoryKeys, false},
+		{"", "create,update,delete", "/registry/warm/", 64, size.warm / 2, 0, true},
 	}
 	for range turns {
 		workloads = append(workloads,
-			writes{"create-64", "create", "/registry/load/", 64, 2 * size.ops, 0},
-			writes{"update-64", "update", "/registry/load/", 64, 2 * size.ops, 0},
-			writes{"delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0},
-			writes{"create-1", "create", "/registry/lone/", 1, 2 * size.lone, 0},
-			writes{"update-1", "update", "/registry/lone/", 1, 2 * size.lone, 0})
+			writes{"create-64", "create", "/registry/load/", 64, 3 * size.ops, 0, false},
+			writes{"update-64", "update", "/registry/load/", 64, size.ops, 0, false},
+			writes{"compacted-update-64", "update", "/registry/load/", 64, 2 * size.ops, 0, true},
+			writes{"delete-64", "delete", "/registry/load/", 64, size.ops, 0, false},
+			writes{"compacted-delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0, true},
+			writes{"create-1", "create", "/registry/lone/", 1, 2 * size.lone, 0, false},
+			writes{"compacted-update-1", "update", "/registry/lone/", 1, 2 * size.lone, 0, true})
 	}
 	for _, w := range workloads {
 		for _, i := range servers {
@@ -106,7 +109,11 @@ func (i *instance) measureWrites(w writes, r results) error {
 	}
 	defer client.Close()
 	stop, compacted := make(chan struct{}), make(chan error, 1)
-	go func() { compacted <- compactEachSecond(client, stop) }()
+	if w.compacted {
+		go func() { compacted <- compactEachSecond(client, stop) }()
+	} else {
+		close(compacted)
+	}
 	lines, err := i.load(w.workloads, w.prefix, w.clients, w.n, w.keys, 1024)
 	close(stop)
 	if err = errors.Join(err, <-compacted); err != nil {
