@@ -9,7 +9,7 @@ public enum GoProgram {
   /** The version before, which reads its lists in pages. */
   KUBE_APISERVER_1_36(
       "kube-apiserver-1.36", "k8s.io/kubernetes/cmd/kube-apiserver", "kubernetes-1.36"),
-  HELM("helm", "helm.sh/helm/v4/cmd/helm", "helm"),
+  HELM("helm", "helm.sh/helm/v4/cmd/helm"),
   CLIENTCHECK("clientcheck", "./cmd/clientcheck"),
   SYNCCHECK("synccheck", "./cmd/synccheck"),
   KUBECHECK("kubecheck", "./cmd/kubecheck"),
