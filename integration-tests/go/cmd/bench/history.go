@@ -25,6 +25,9 @@ const leftRevisions = 2_000
 // turns is how often a round repeats each workload. One pair of runs can differ by a fifth where both servers do the same.
 const turns = 2
 
+// loneTurns is how many short runs of a lone client each turn has.
+const loneTurns = 10
+
 func rowanWith(name string, flags ...string) system {
 	return system{name, false, func(data, address, _ string) []string {
 		return append([]string{filepath.Join(*root, "rowan"), "--data-dir=" + data, "--listen-client-urls=http://" + address, quota}, flags...)
@@ -42,7 +45,7 @@ func measureHistory(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. A compaction leaves %d revisions. Median of %d runs, latencies p50 / p99.\n\n",
+	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. A compaction leaves %d revisions. Median of at least %d runs, latencies p50 / p99.\n\n",
 		machine(), size.memoryKeys, leftRevisions, (*rounds)*turns)
 	writeRows(&text, selected, results, selected[0].name)
 	return report(text.String())
@@ -78,8 +81,11 @@ func measureInTurns(selected []system, size sizes, r results) error {
 			writes{"compacted-update-64", "update", "/registry/load/", 64, 2 * size.ops, 0, true},
 			writes{"delete-64", "delete", "/registry/load/", 64, size.ops, 0, false},
 			writes{"compacted-delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0, true},
-			writes{"create-1", "create", "/registry/lone/", 1, 2 * size.lone, 0, false},
-			writes{"compacted-update-1", "update", "/registry/lone/", 1, 2 * size.lone, 0, true})
+			writes{"compacted-update-1", "update", "/registry/kept/", 1, 2 * size.lone, 0, true})
+		// A lone client waits for the disk, whose speed changes within seconds.
+		for range loneTurns {
+			workloads = append(workloads, writes{"create-1", "create", "/registry/lone/", 1, size.lone / 5, 0, false})
+		}
 	}
 	for _, w := range workloads {
 		for _, i := range servers {
