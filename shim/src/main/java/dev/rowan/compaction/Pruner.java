@@ -213,12 +213,21 @@ public final class Pruner {
   private void finish() {
     List<Waiting> done = new ArrayList<>();
     synchronized (this) {
-      prunedTo = Math.max(prunedTo, pruningTo); // a failed step that is retried ends up here twice
+      prunedTo = pruningTo;
       pruningTo = -1;
       waiting.removeIf(w -> w.compactRevision <= prunedTo && done.add(w));
     }
-    done.forEach(w -> w.done.run());
+    done.forEach(Pruner::answer);
     compacted();
+  }
+
+  /** A failure must not reach the step: its retry would begin a second run. */
+  private static void answer(Waiting client) {
+    try {
+      client.done.run();
+    } catch (RuntimeException e) {
+      log.atError().setCause(e).log("answering a compaction failed");
+    }
   }
 
   /** Delays the reply to a compaction until all its garbage is deleted (KV-61). */

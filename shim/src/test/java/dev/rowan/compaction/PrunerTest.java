@@ -168,7 +168,32 @@ class PrunerTest {
     }
   }
 
-  private static final class Reply implements StreamObserver<String> {
+  @Test
+  void replyThatFailsDoesNotHoldUpOthers() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.compact(2);
+      Pruner pruner = pruner(store, timer, 1);
+      Reply failing =
+          new Reply() {
+            @Override
+            public void onNext(String response) {
+              throw new IllegalStateException("the call is closed");
+            }
+          };
+      Reply reply = new Reply();
+
+      try (var _ = pruner.hold()) {
+        pruner.afterPruning(failing).onNext("compacted");
+        pruner.afterPruning(reply).onNext("compacted");
+      }
+
+      await().until(() -> reply.completed);
+    }
+  }
+
+  private static class Reply implements StreamObserver<String> {
     volatile boolean completed;
 
     @Override
