@@ -44,7 +44,7 @@ async function list(place, signal, deletionsOnly) {
   }
   noteOldest(answer);
   const rows = answer.rows ?? [];
-  const nothing = `Nothing was ${deletionsOnly ? 'deleted' : 'changed'} in this time.`;
+  const nothing = `Nothing ${page ? 'else ' : ''}was ${deletionsOnly ? 'deleted' : 'changed'} in this time.`;
   return {
     title: `${deletionsOnly ? 'Deleted' : 'Changes'} ${show(below)}`,
     shown: at && moment(at),

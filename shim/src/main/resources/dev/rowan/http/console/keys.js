@@ -20,7 +20,7 @@ export async function keys(place, signal) {
   const [answer, total] = await Promise.all([ask({from}), countNow(place, wanted, signal)]);
   noteOldest(answer);
   const rows = answer.rows ?? [];
-  const nothing = 'There are no such keys.';
+  const nothing = from ? 'There are no more such keys.' : 'There are no such keys.';
   return {
     title: `Keys ${show(below)}`,
     shown: answer.at,
