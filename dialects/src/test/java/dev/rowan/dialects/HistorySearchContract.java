@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.History.Keys;
 import dev.rowan.dialects.History.Page;
 import dev.rowan.dialects.History.Place;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -59,8 +60,12 @@ public abstract class HistorySearchContract extends HistoryContract {
   @Test
   void searchEndsEarlyAndSaysWhereToContinue() throws LogException {
     int most = History.SEARCHED_MAX;
-    List<LogRow> rows =
-        IntStream.range(0, most + 2).mapToObj(i -> batches.put("k%05d.".formatted(i), "")).toList();
+    List<LogRow> rows = new ArrayList<>();
+    for (int i = 0; i < most + 2; i++) {
+      String key = "k%05d.".formatted(i);
+      // From the newest row on, the limit is at row 2, in the middle of a revision.
+      rows.add(i == 2 ? batches.sameRevision(rows.getLast(), key) : batches.put(key, ""));
+    }
     History history = move(rows, 30_000);
     Keys allButLast = new Keys(ByteString.EMPTY, rows.getLast().key(), bytes("0000."));
     List<LogRow> wanted = List.of(rows.get(0), rows.get(most / 2), rows.get(most));
@@ -71,12 +76,12 @@ public abstract class HistorySearchContract extends HistoryContract {
         .isEqualTo(
             new Page(
                 bare(wanted.subList(1, 3).reversed()),
-                new Place(rows.get(2).id(), ByteString.EMPTY)));
-    assertThat(history.changes(0, rows.get(2).id(), allButLast, false, 10))
+                new Place(rows.get(1).id(), ByteString.EMPTY)));
+    assertThat(history.changes(0, rows.get(1).id(), allButLast, false, 10))
         .isEqualTo(new Page(bare(wanted.subList(0, 1)), null));
     assertThat(history.at(29_999, containing(rows.get(most - 1).key()), 10).rows())
         .containsExactly(BareRow.of(rows.get(most - 1)));
-    assertThat(history.changes(0, NEWEST, containing(rows.get(2).key()), false, 10).rows())
-        .containsExactly(BareRow.of(rows.get(2)));
+    assertThat(history.changes(0, NEWEST, containing(rows.get(1).key()), false, 10).rows())
+        .containsExactly(BareRow.of(rows.get(1)));
   }
 }

@@ -10,12 +10,14 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.etcd.KeyRange;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,6 +86,21 @@ class SearchTest {
     }
 
     assertThat(found).isEqualTo(ofShop(rows).reversed()).hasSize(21);
+  }
+
+  /** A search that runs out of time names a revision and no key. */
+  @Test
+  void requestWithoutAKeyContinuesBeforeItsRevision() throws Exception {
+    HistoryChangesRequest request =
+        HistoryChangesRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/"))
+            .setRangeEnd(ByteString.copyFromUtf8("0"))
+            .setBeforeRevision(rows.get(2).revision())
+            .build();
+
+    assertThat(PastStoreTest.past(store, PastStoreTest.ALL).changes(request).getRowsList())
+        .extracting(row -> row.getKv().getKey())
+        .containsExactly(rows.get(1).key(), rows.get(0).key());
   }
 
   @ParameterizedTest
