@@ -97,6 +97,9 @@ final class Opening {
     boolean replacesKine = config.kine().replaced();
     Endpoint endpoint =
         replacesKine ? Predecessor.storeInPlaceOf(kine, config.endpoint()) : config.endpoint();
+    if (config.history() != null && endpoint instanceof Endpoint.Server server) {
+      server.server().checkNamesWithHistory();
+    }
     RevisionLog opened = openLog(endpoint);
     try {
       if (opened.head().isFresh() && !config.isOn(Flag.BEGIN_EMPTY)) {

@@ -1,6 +1,7 @@
 package dev.rowan.dialects;
 
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -18,6 +19,12 @@ public final class Schema {
 
   /** Version of a store with the history's tables, and of the newest migration. */
   public static final int HISTORY = 2;
+
+  /** The files of the migrations. The first one makes version 1. */
+  public static final List<String> MIGRATIONS = List.of("V1__log.sql", "V2__history.sql");
+
+  /** The table in which Flyway records Rowan's migrations. */
+  public static final String RECORD = "rowan_schema_history";
 
   private Schema() {}
 
@@ -81,9 +88,9 @@ public final class Schema {
     return Flyway.configure(Schema.class.getClassLoader())
         .dataSource(source)
         .locations("classpath:dev/rowan/migrations/" + dialect)
-        .table("rowan_schema_history")
+        .table(RECORD)
         .placeholders(Map.of("clusterId", Long.toString(newClusterId())))
-        // The schema may hold tables of other programs, which stay as they are.
+        // The schema may hold tables of other programs. The caller has checked their names.
         .baselineOnMigrate(true)
         .baselineVersion("0")
         .loggers("slf4j");

@@ -3,6 +3,7 @@ package dev.rowan.dialects.mysql;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -165,6 +166,11 @@ public final class MysqlDatabase extends ServerDatabase {
     server.check(name());
     packetBytesMax = server.packetBytesMax();
     analyzesOnline = server.analyzesOnline();
+  }
+
+  @Override
+  protected Catalog catalog() {
+    return new MysqlCatalog();
   }
 
   @Override

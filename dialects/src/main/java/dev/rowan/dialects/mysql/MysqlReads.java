@@ -49,7 +49,7 @@ final class MysqlReads extends ServerReads {
         if (MysqlSettings.isOn(result.getString(8)) || MysqlSettings.isOn(result.getString(9))) {
           throw MysqlErrors.readOnly();
         }
-        noteVersion(result.getInt(11));
+        noteVersion(connection, result.getInt(11));
         return snapshot(result, 1, result.getObject(10, Long.class));
       }
     }

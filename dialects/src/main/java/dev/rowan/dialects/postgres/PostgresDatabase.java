@@ -5,6 +5,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.postgres.PostgresSource.Use;
+import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -243,6 +244,16 @@ public final class PostgresDatabase extends ServerDatabase {
   private @Nullable String namedSchema() {
     String named = searchPath();
     return named != null && SCHEMA.matcher(named).matches() ? named.toLowerCase(Locale.ROOT) : null;
+  }
+
+  @Override
+  protected Catalog catalog() {
+    return new PostgresCatalog(schema());
+  }
+
+  @Override
+  protected String placeOfItsOwn() {
+    return "a database or a schema (currentSchema=rowan) of its own";
   }
 
   @Override

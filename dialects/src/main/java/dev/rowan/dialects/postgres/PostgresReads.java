@@ -38,7 +38,7 @@ final class PostgresReads extends ServerReads {
       if (!result.next()) {
         throw noHead();
       }
-      noteVersion(result.getInt(9));
+      noteVersion(connection, result.getInt(9));
       return snapshotOfPrimary(result, 1, token);
     }
   }

@@ -32,9 +32,12 @@ final class PostgresSchema {
   private static final String FIND =
       """
       SELECT coalesce(
-        (SELECT n.nspname FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid
-            JOIN pg_namespace n ON n.oid = c.relnamespace
-          WHERE a.attrelid = to_regclass('store') AND a.attname = 'schema_version'),
+        (SELECT n.nspname FROM unnest(current_schemas(false)) WITH ORDINALITY path (name, place)
+            JOIN pg_namespace n ON n.nspname = path.name
+            JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'store'
+          WHERE 3 = (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid
+            AND attname IN ('schema_version', 'cluster_id', 'forgotten_position'))
+          ORDER BY path.place LIMIT 1),
         current_schema())
       """;
 

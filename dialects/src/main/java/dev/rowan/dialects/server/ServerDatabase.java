@@ -35,6 +35,9 @@ public abstract class ServerDatabase {
   private final String rights;
   private boolean hasHistory;
 
+  /** Whether the store names a history whose tables aren't all Rowan's. */
+  private volatile boolean historyRefused;
+
   /**
    * @param name the endpoint as messages name it: without user and password
    * @param rights what a user needs to create the tables, as in "the right CREATE"
@@ -81,6 +84,14 @@ public abstract class ServerDatabase {
 
   /** Refuses a server that the log can't use, and learns what the log needs to know of it. */
   protected abstract void check(Connection connection) throws SQLException, LogException;
+
+  /** The catalog of the place that {@link #findTables} found. */
+  protected abstract Catalog catalog();
+
+  /** Where no other program has tables, for messages. */
+  protected String placeOfItsOwn() {
+    return "a database of its own";
+  }
 
   /** Finds out where the tables are, or will be. */
   protected void findTables(Connection connection) throws SQLException {}
@@ -129,13 +140,57 @@ public abstract class ServerDatabase {
   private void prepare(Connection connection) throws SQLException, LogException {
     check(connection);
     findTables(connection);
-    migrate(connection, Schema.LOG);
-    hasHistory = schemaVersion(connection) >= Schema.HISTORY;
+    hasHistory = migrate(connection, Schema.LOG) >= Schema.HISTORY && ownsHistory(connection);
   }
 
-  private void migrate(Connection connection, int version) throws SQLException, LogException {
-    for (int attempt = 1; Schema.behind(schemaVersion(connection), version, name); attempt++) {
-      migrate(version, attempt);
+  /** Migrates if the names are free or Rowan's. Returns the store's version. */
+  private int migrate(Connection connection, int wanted) throws SQLException, LogException {
+    for (int attempt = 1; ; attempt++) {
+      int version = Ownership.examine(this, connection, wanted).check();
+      if (!Schema.behind(version, wanted, name)) {
+        return version;
+      }
+      if (attempt > MIGRATION_ATTEMPTS) {
+        throw new LogException.Corrupt(
+            ("%s: the table %s records migration %d, but the table store doesn't. Restore all of"
+                    + " Rowan's tables from one backup, or drop them all to begin an empty store")
+                .formatted(name, Schema.RECORD, version + 1),
+            null);
+      }
+      migrate(wanted, attempt);
+    }
+  }
+
+  /**
+   * Whether the tables of a store's history are Rowan's. An older Rowan may have taken over another
+   * program's table. The log then works without the history, and touches none of its tables.
+   */
+  final boolean ownsHistory(Connection connection) throws SQLException {
+    if (historyRefused) {
+      return false;
+    }
+    String refusal = Ownership.examine(this, connection, Schema.HISTORY).refusal();
+    if (refusal != null) {
+      historyRefused = true;
+      LOG.atWarn().addKeyValue("reason", refusal).log("the store's history is not used");
+    }
+    return refusal == null;
+  }
+
+  /**
+   * Checks the names of all tables, the history's included, and creates nothing. Call it before
+   * {@link #openLog} if a history will be kept, so that a refusal leaves no new store behind.
+   *
+   * @throws LogException.Corrupt if another program has one of the names
+   */
+  public final void checkNamesWithHistory() throws LogException {
+    try (Connection connection = openingSource().getConnection()) {
+      findTables(connection);
+      int _ = Ownership.examine(this, connection, Schema.HISTORY).check();
+    } catch (SQLException e) {
+      if (!isNothingThere(e)) {
+        throw errors.translate(e, "connecting to " + name);
+      }
     }
   }
 
@@ -147,7 +202,8 @@ public abstract class ServerDatabase {
   /** Creates the history's tables if they are missing. */
   final void addHistory() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
-      migrate(connection, Schema.HISTORY);
+      int _ = migrate(connection, Schema.HISTORY);
+      historyRefused = false;
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);
     }
@@ -182,19 +238,6 @@ public abstract class ServerDatabase {
         : errors.translate(error, doing);
   }
 
-  /** Returns 0 if there are no tables yet. */
-  private int schemaVersion(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery(sql("SELECT schema_version FROM {store}"))) {
-      return result.next() ? result.getInt(1) : 0;
-    } catch (SQLException e) {
-      if (errors.isTableMissing(e)) {
-        return 0;
-      }
-      throw e;
-    }
-  }
-
   /**
    * Checks that the database holds a store, and creates nothing.
    *
@@ -203,7 +246,7 @@ public abstract class ServerDatabase {
   public final void checkExists() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      if (schemaVersion(connection) == 0) {
+      if (Ownership.version(this, connection) == 0) {
         throw new LogException.Unavailable(
             name + " holds no store of Rowan's", new SQLException("no table store"));
       }
@@ -216,7 +259,7 @@ public abstract class ServerDatabase {
   public final boolean isFilled() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      return schemaVersion(connection) > 0 && position(connection) > 1;
+      return Ownership.version(this, connection) > 0 && position(connection) > 1;
     } catch (SQLException e) {
       if (isNothingThere(e)) {
         return false;

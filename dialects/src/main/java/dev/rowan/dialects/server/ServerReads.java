@@ -88,8 +88,8 @@ public abstract class ServerReads {
   }
 
   /** Takes note of the tables' version, which another instance may have raised. */
-  protected final void noteVersion(int schemaVersion) {
-    if (schemaVersion >= Schema.HISTORY) {
+  protected final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
+    if (!hasHistory && schemaVersion >= Schema.HISTORY && database.ownsHistory(connection)) {
       hasHistory = true;
     }
   }

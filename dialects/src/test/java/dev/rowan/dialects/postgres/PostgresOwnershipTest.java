@@ -1,0 +1,69 @@
+package dev.rowan.dialects.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.dialects.server.OwnershipContract;
+import dev.rowan.dialects.server.ServerDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Test;
+
+final class PostgresOwnershipTest extends OwnershipContract {
+  private final String database = Server.newDatabase();
+
+  @Override
+  protected Connection create() throws SQLException {
+    Server.execute("postgres", "CREATE DATABASE " + database);
+    return Server.connect(database);
+  }
+
+  @Override
+  protected ServerDatabase database() {
+    return new PostgresDatabase(Server.host(), database, Server.login());
+  }
+
+  @Test
+  void indexesSequencesAndTypesTakeNamesToo() throws Exception {
+    execute("CREATE TABLE theirs (x int); CREATE INDEX meta_position ON theirs (x)");
+    assertRefused(this::open, "the index meta_position");
+
+    execute("DROP TABLE theirs; CREATE SEQUENCE head");
+    assertRefused(this::open, "the sequence head");
+
+    execute("DROP SEQUENCE head; CREATE TYPE moment AS ENUM ('now')");
+    assertRefused(database()::checkNamesWithHistory, "the type moment");
+  }
+
+  /** The migration drops the history's tables by names without a schema. */
+  @Test
+  void tablesLaterInTheSearchPathStay() throws Exception {
+    execute(
+        "CREATE SCHEMA app; CREATE TABLE app.history (x int); INSERT INTO app.history VALUES (1);"
+            + "CREATE TABLE app.store (schema_version int); INSERT INTO app.store VALUES (1);"
+            + ("ALTER DATABASE " + database + " SET search_path = public, app"));
+    keepHistory();
+    execute(FORGET_HISTORY + "; DROP TABLE public.history");
+
+    assertRefused(this::keepHistory, "the table history_state");
+
+    assertThat(rows("app.history")).containsExactly("1");
+  }
+
+  @Test
+  void storeIsFoundBehindAnotherProgramsTableOfItsName() throws Exception {
+    open();
+    execute("CREATE SCHEMA postgres; CREATE TABLE postgres.store (schema_version int)");
+
+    keepHistory();
+
+    assertThat(content()).containsKey("public.history").doesNotContainKey("postgres.log");
+  }
+
+  @Test
+  void operatorsColumnIsNoObstacle() throws Exception {
+    open();
+    execute("ALTER TABLE log ADD COLUMN written timestamptz DEFAULT now()");
+
+    open();
+  }
+}
