@@ -40,6 +40,15 @@ public final class Main {
    */
   private static final String ADDRESS_SECONDS = "sun.net.inetaddr.ttl";
 
+  /** The folder of SQLite's unpacked library, which the launchers name. */
+  private static final String SQLITE_LIBRARY = "org.sqlite.lib.path";
+
+  /**
+   * The folder in which SQLite's driver deletes all files that begin with its name and version. By
+   * default that is the temporary folder of all programs.
+   */
+  private static final String SQLITE_TEMPORARY = "org.sqlite.tmpdir";
+
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
 
@@ -50,6 +59,10 @@ public final class Main {
 
   public static void main(String[] args) {
     System.getProperties().putIfAbsent(ADDRESS_SECONDS, "5");
+    String sqlite = System.getProperty(SQLITE_LIBRARY);
+    if (sqlite != null) {
+      System.getProperties().putIfAbsent(SQLITE_TEMPORARY, sqlite);
+    }
     System.exit(run(List.of(args), System.getenv(), System.out, System.err));
   }
 

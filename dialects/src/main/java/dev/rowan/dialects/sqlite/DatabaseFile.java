@@ -5,7 +5,6 @@ import dev.rowan.dialects.Schema;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -20,7 +19,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -34,18 +32,6 @@ final class DatabaseFile implements AutoCloseable {
   static final Set<PosixFilePermission> FILE_MODE = PosixFilePermissions.fromString("rw-------");
   private static final Set<PosixFilePermission> FOLDER_MODE =
       PosixFilePermissions.fromString("rwx------");
-
-  /** The first one makes version 1 of the schema. */
-  private static final List<String> MIGRATIONS = List.of("V1__log.sql", "V2__history.sql");
-
-  /** "Rown" in ASCII, in the header of every file of Rowan's. */
-  static final int APPLICATION_ID = 0x526F776E;
-
-  /** Bytes of SQLite's header, and the offset of the application id in it. */
-  private static final int HEADER_BYTES = 100;
-
-  private static final int APPLICATION_ID_OFFSET = 68;
-  private static final String MAGIC = "SQLite format 3\0";
 
   /** Time that a call waits for the lock of another program, such as a backup. */
   private static final int BUSY_TIMEOUT_MILLIS = 5_000;
@@ -101,7 +87,7 @@ final class DatabaseFile implements AutoCloseable {
     this.sync = sync;
   }
 
-  /** Locks the file. Creates it and its folder if they are missing. */
+  /** Locks the file if it is Rowan's. Creates it and its folder if they are missing. */
   static DatabaseFile claim(Path name, Sync sync) throws LogException {
     try {
       Path path = realPath(name);
@@ -109,7 +95,10 @@ final class DatabaseFile implements AutoCloseable {
       FileLock lock = FileLock.take(path);
       try {
         DatabaseFile file = new DatabaseFile(path, lock, sync);
-        file.checkOrCreate();
+        // Again, because another process may have created the file before it released the lock.
+        if (FileOwner.check(path)) {
+          file.create();
+        }
         file.served = key(path);
         return file;
       } catch (LogException | IOException e) {
@@ -180,50 +169,6 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Reads the header before SQLite opens the file. Opening could already roll back or checkpoint
-   * the database of another program.
-   */
-  private void checkOrCreate() throws LogException, IOException {
-    boolean journal = Files.exists(path.resolveSibling(path.getFileName() + "-journal"));
-    if (!Files.exists(path) || Files.size(path) == 0) {
-      create();
-      return;
-    }
-    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.read(header, 0);
-    }
-    boolean blank = header.slice(0, HEADER_BYTES).equals(ByteBuffer.allocate(HEADER_BYTES));
-    if (journal && blank) {
-      // A power cut interrupted the creation. The journal makes the file empty again.
-      create();
-      return;
-    }
-    byte[] magic = MAGIC.getBytes(StandardCharsets.ISO_8859_1);
-    boolean sqlite = header.slice(0, magic.length).equals(ByteBuffer.wrap(magic));
-    if (header.hasRemaining() || !sqlite) {
-      throw new LogException.Corrupt(
-          path + " is not a SQLite database, or its header is damaged. Restore a backup", null);
-    }
-    checkOwner(header.getInt(APPLICATION_ID_OFFSET));
-    if (journal) {
-      // The file is Rowan's, but its creation may be incomplete.
-      create();
-    }
-  }
-
-  private void checkOwner(int application) throws LogException.Corrupt {
-    if (application != APPLICATION_ID) {
-      throw new LogException.Corrupt(
-          path
-              + " is a SQLite database of another program (application id "
-              + application
-              + "); it was left as it is. Name another file",
-          null);
-    }
-  }
-
-  /**
    * Creates a database without tables. Its first transaction writes the application id and the
    * settings that can't change later. So after a crash the file is either empty or Rowan's. Another
    * program may have written to the file in the meantime, so this checks it again under SQLite's
@@ -241,9 +186,9 @@ final class DatabaseFile implements AutoCloseable {
       statement.executeUpdate("PRAGMA auto_vacuum = INCREMENTAL");
       statement.executeUpdate("BEGIN IMMEDIATE");
       if (number(statement, "SELECT count(*) FROM sqlite_schema") > 0) {
-        checkOwner(number(statement, "PRAGMA application_id"));
+        FileOwner.checkApplication(path, number(statement, "PRAGMA application_id"));
       }
-      statement.executeUpdate("PRAGMA application_id = " + APPLICATION_ID);
+      statement.executeUpdate("PRAGMA application_id = " + FileOwner.APPLICATION_ID);
       statement.executeUpdate("COMMIT");
       statement.execute("PRAGMA journal_mode = WAL");
     } catch (SQLException e) {
@@ -289,7 +234,10 @@ final class DatabaseFile implements AutoCloseable {
   private void migrate(int found, int wanted, long clusterId) throws LogException {
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
         Statement statement = connection.createStatement()) {
-      for (String name : MIGRATIONS.subList(found, wanted)) {
+      if (wanted == Schema.HISTORY) {
+        FileOwner.checkNamesOfHistory(path, statement);
+      }
+      for (String name : Schema.MIGRATIONS.subList(found, wanted)) {
         String sql = migration(name).replace("${clusterId}", Long.toString(clusterId));
         statement.executeUpdate("BEGIN IMMEDIATE;\n" + sql + "\nCOMMIT");
       }

@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Set;
+import java.util.UUID;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -23,7 +24,9 @@ final class DiskQuota {
 
   private static final Set<StandardOpenOption> OPTIONS =
       Set.of(
-          StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
+          StandardOpenOption.CREATE_NEW,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.DELETE_ON_CLOSE);
 
   private DiskQuota() {}
 
@@ -35,7 +38,8 @@ final class DiskQuota {
     boolean write =
         e instanceof SQLiteException error
             && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_WRITE;
-    return write && exceeded(database.resolveSibling(database.getFileName() + ".quota"));
+    String name = database.getFileName() + ".quota-" + UUID.randomUUID();
+    return write && exceeded(database.resolveSibling(name));
   }
 
   private static boolean exceeded(Path file) {

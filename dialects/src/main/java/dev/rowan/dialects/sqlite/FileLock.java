@@ -6,6 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -23,8 +25,15 @@ final class FileLock implements AutoCloseable {
    */
   private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
 
-  private static final Set<StandardOpenOption> OPTIONS =
-      Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+  /** Follows the database's name in the lock file's. */
+  static final String SUFFIX = ".lock";
+
+  private static final Set<OpenOption> OPTIONS =
+      Set.of(
+          StandardOpenOption.CREATE,
+          StandardOpenOption.READ,
+          StandardOpenOption.WRITE,
+          LinkOption.NOFOLLOW_LINKS);
 
   private final Path database;
   private final FileChannel channel;
@@ -35,7 +44,7 @@ final class FileLock implements AutoCloseable {
   }
 
   /**
-   * Takes the lock.
+   * Takes the lock. Leaves no lock file next to another program's database.
    *
    * @param database the real path, so that two names of a file share one lock
    */
@@ -45,7 +54,9 @@ final class FileLock implements AutoCloseable {
     }
     FileChannel channel = null;
     try {
-      Path file = database.resolveSibling(database.getFileName() + ".lock");
+      boolean _ = FileOwner.check(database);
+      FileOwner.checkLockFile(database);
+      Path file = database.resolveSibling(database.getFileName() + SUFFIX);
       // An existing lock file keeps its mode. Only its owner could change it, and the volume may
       // come from another user.
       channel =

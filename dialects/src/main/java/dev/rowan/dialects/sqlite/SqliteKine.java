@@ -2,6 +2,7 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -22,14 +23,16 @@ public final class SqliteKine {
    * The revision of the newest put in kine's table; 0 if there is no such table, or nothing in it.
    */
   public static long revision(Path file) throws LogException {
-    if (!Files.exists(file)) {
+    if (!Files.isRegularFile(file)) {
       return 0;
     }
-    try (Connection connection = source(file).getConnection();
+    try (Connection connection = untouched(file).getConnection();
         Statement statement = connection.createStatement();
         ResultSet tables =
             statement.executeQuery("SELECT 1 FROM sqlite_master WHERE name = 'kine'")) {
       return tables.next() ? KineTable.newestPut(connection) : 0;
+    } catch (IOException e) {
+      throw new LogException.Unavailable("looking for kine's table in " + file + ": " + e, e);
     } catch (SQLException e) {
       throw translate(e, "looking for kine's table in " + file);
     }
@@ -40,6 +43,19 @@ public final class SqliteKine {
    */
   public static KineTable open(Path file) throws LogException {
     return KineTable.ofFile(source(file), file.toString(), SqliteKine::translate);
+  }
+
+  /**
+   * Even a reader leaves two files next to a database in WAL mode. SQLite creates none for an
+   * immutable database, and a database without a journal is complete in its own file.
+   */
+  private static SQLiteDataSource untouched(Path file) throws IOException {
+    Path real = file.toRealPath();
+    SQLiteDataSource source = source(file);
+    if (Files.notExists(Path.of(real + "-wal")) && Files.notExists(Path.of(real + "-journal"))) {
+      source.setUrl("jdbc:sqlite:" + real.toUri() + "?immutable=1");
+    }
+    return source;
   }
 
   private static SQLiteDataSource source(Path file) {

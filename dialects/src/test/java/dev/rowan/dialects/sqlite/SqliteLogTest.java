@@ -183,7 +183,7 @@ final class SqliteLogTest extends FillingContract {
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA cache_spill = 1");
       statement.execute("BEGIN");
-      statement.execute("PRAGMA application_id = " + DatabaseFile.APPLICATION_ID);
+      statement.execute("PRAGMA application_id = " + FileOwner.APPLICATION_ID);
       statement.execute("CREATE TABLE large (x)");
       statement.execute("INSERT INTO large VALUES (zeroblob(10000000))");
       journal = Files.readAllBytes(folder.resolve("whole.db-journal"));

@@ -1,0 +1,114 @@
+package dev.rowan.dialects.sqlite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class FileOwnerTest {
+  @TempDir Path folder;
+
+  private Path file() {
+    return folder.resolve("rowan.db");
+  }
+
+  private void execute(String sql) throws SQLException {
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file());
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate(sql);
+    }
+  }
+
+  private void assertRefused(String naming) {
+    String[] before = folder.toFile().list();
+
+    assertThatThrownBy(() -> SqliteLog.open(file(), true))
+        .isInstanceOf(LogException.Corrupt.class)
+        .hasMessageContaining(naming);
+
+    assertThat(folder.toFile().list()).containsExactlyInAnyOrder(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rowan.db.lock", "rowan.db-journal", "rowan.db-wal", "rowan.db-shm"})
+  void strangersFileOrLinkNextToANewStoreStays(String name) throws Exception {
+    Path theirs = Files.writeString(folder.resolve(name), "theirs");
+    assertRefused(name + " is not Rowan's");
+    assertThat(theirs).hasContent("theirs");
+
+    Path target = Files.writeString(Files.move(theirs, folder.resolve("pid")), "1\n");
+    Files.createSymbolicLink(theirs, target);
+    assertRefused(name + " is not Rowan's");
+    assertThat(target).hasContent("1");
+  }
+
+  @Test
+  void whatADeletedStoreLeftIsNoObstacle() throws Exception {
+    Path other = folder.resolve("other.db");
+    try (RevisionLog _ = SqliteLog.open(other, true)) {
+      for (String suffix : List.of(".lock", "-wal", "-shm")) {
+        Files.copy(Path.of(other + suffix), Path.of(file() + suffix));
+      }
+    }
+
+    SqliteLog.open(file(), true).close();
+  }
+
+  @Test
+  void nothingIsLeftNextToAStrangersDatabase() throws Exception {
+    execute("PRAGMA journal_mode = WAL; CREATE TABLE log (x)");
+
+    assertRefused("another program");
+    assertThat(SqliteKine.revision(file())).isZero();
+
+    assertThat(folder.toFile().list()).containsExactly("rowan.db");
+  }
+
+  @Test
+  void folderIsNoDatabase() throws Exception {
+    Files.createDirectory(file());
+
+    assertRefused("is not a regular file");
+  }
+
+  /** Reading a file releases the process's locks on it. The kernel lists the locks. */
+  @Test
+  void checksDoNotReleaseTheLock() throws Exception {
+    Path locks = Path.of("/proc/locks");
+    Assumptions.assumeTrue(Files.isReadable(locks));
+    try (RevisionLog _ = SqliteLog.open(file(), true)) {
+      assertThatThrownBy(() -> SqliteLog.open(file(), true)).hasMessageContaining("is in use");
+
+      Object inode = Files.getAttribute(folder.resolve("rowan.db.lock"), "unix:ino");
+      assertThat(Files.readString(locks)).contains(":" + inode + " ");
+    }
+  }
+
+  @Test
+  void strangersTableInTheStoresFileRefusesOnlyTheHistory() throws Exception {
+    SqliteLog.open(file(), true).close();
+    execute("CREATE TABLE Moment (x)");
+
+    try (RevisionLog log = SqliteLog.open(file(), true)) {
+      assertThatThrownBy(() -> log.keepHistory(List.of()))
+          .isInstanceOf(LogException.Corrupt.class)
+          .hasMessageContaining("the table Moment is not Rowan's");
+
+      execute("ALTER TABLE Moment RENAME TO theirs");
+      assertThat(log.keepHistory(List.of()).state().completeFrom()).isEqualTo(1);
+    }
+  }
+}
