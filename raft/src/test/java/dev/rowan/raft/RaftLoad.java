@@ -1,7 +1,6 @@
 package dev.rowan.raft;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.raft.files.DurableFiles;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -96,7 +95,7 @@ final class RaftLoad {
         lag(leader, members.indexOf(leader), clocks, part);
       }
       members.forEach(RaftMember::close);
-      DurableFiles.clear(folder);
+      Folders.clear(folder);
       Files.delete(folder);
     }
     System.gc();

@@ -118,6 +118,9 @@ public record QuorumConfig(
     MemberIdentity known;
     try {
       known = RaftMembers.identity(folder);
+      if (known == null) {
+        RaftMembers.checkUnused(folder);
+      }
     } catch (RaftException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }

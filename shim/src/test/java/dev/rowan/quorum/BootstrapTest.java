@@ -56,6 +56,15 @@ class BootstrapTest {
   }
 
   @Test
+  void anotherProgramsFolderIsNotTaken() throws Exception {
+    Files.createDirectories(folder().resolve("snapshots/2-16-1"));
+
+    assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining(folder() + " may be another program's");
+  }
+
+  @Test
   void aNewClustersMembersMayRunBeforeTheLastOne() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
     running = Map.of("b:3", new Answer(clusterId, members(started(B), added(3, A))));

@@ -4,15 +4,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** Writes files so that they survive a power failure, whole or not at all. */
-public final class DurableFiles {
+final class DurableFiles {
   private DurableFiles() {}
 
   /** Writes a file, or replaces it. */
@@ -23,7 +21,8 @@ public final class DurableFiles {
             made,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
+            StandardOpenOption.WRITE,
+            LinkOption.NOFOLLOW_LINKS)) {
       while (content.hasRemaining()) {
         channel.write(content);
       }
@@ -38,21 +37,5 @@ public final class DurableFiles {
     try (FileChannel channel = FileChannel.open(folder.normalize(), StandardOpenOption.READ)) {
       channel.force(true);
     }
-  }
-
-  /** Empties a folder. Makes it if it is missing. */
-  public static void clear(Path folder) throws IOException {
-    if (Files.isDirectory(folder)) {
-      List<Path> old;
-      try (Stream<Path> found = Files.walk(folder)) {
-        old = found.sorted(Comparator.reverseOrder()).toList();
-      }
-      for (Path file : old) {
-        if (!file.equals(folder)) {
-          Files.delete(file);
-        }
-      }
-    }
-    Files.createDirectories(folder);
   }
 }

@@ -9,6 +9,7 @@ import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Properties;
@@ -21,6 +22,9 @@ final class IdentityFile {
   private static final String MEMBER = "member";
   private static final String BEGUN = "begun";
   private static final int HEX = 16;
+
+  /** More than the file ever has. */
+  private static final int BYTES_MAX = 512;
 
   private final RaftConfig config;
   private final Path file;
@@ -41,7 +45,10 @@ final class IdentityFile {
       return new MemberIdentity(id(known, CLUSTER), id(known, MEMBER));
     } catch (IOException | IllegalArgumentException e) {
       throw new RaftException.WrongFolder(
-          file + ": unreadable ids of the cluster and the member: " + e);
+          file
+              + ": unreadable ids of the cluster and the member: "
+              + e
+              + ". If the folder is another program's, name another data directory");
     }
   }
 
@@ -55,6 +62,17 @@ final class IdentityFile {
       properties.load(in);
     }
     return properties;
+  }
+
+  /** Whether a file is what a crash leaves of this one before it has its name. */
+  static boolean isUnfinished(Path file) throws IOException {
+    if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+      return false;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      String text = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1);
+      return text.chars().allMatch(c -> c == 0) || text.contains(BEGUN + "=false");
+    }
   }
 
   boolean exists() {

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * member             ids of the cluster and the member, and whether a log was begun: so a lost log
  *                    is noticed, and not begun again
- * snapshots/         snapshots on their way between members. Emptied at each start, after the state
- *                    machine has installed a received one
+ * snapshots/         snapshots on their way between members. Each start deletes them, after the
+ *                    state machine has installed a received one
  * log/UUID/current/  log_S-E and log_inprogress_S, the entries from S to E; raft-meta, the term and
  *                    the vote; raft-meta.conf, members from entries that were deleted
  * </pre>
@@ -78,7 +78,7 @@ public final class RaftFolder {
     Files.createDirectories(log);
     boolean begun = checkIdentity();
     LogPosition applied = settled(machine);
-    DurableFiles.clear(snapshots());
+    OwnFiles.deleteSnapshots(snapshots());
     if (!VoteFile.in(current)) {
       checkNew(begun, applied);
       Files.createDirectories(current);

@@ -4,6 +4,7 @@ import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
@@ -97,7 +98,7 @@ public record ReceivedState(Path file, LogPosition position) {
 
   private static Optional<ReceivedState> of(Path file) {
     Matcher name = NAME.matcher(file.getFileName().toString());
-    return name.matches()
+    return name.matches() && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
         ? Optional.of(
             new ReceivedState(
                 file,

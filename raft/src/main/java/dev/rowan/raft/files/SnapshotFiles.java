@@ -16,13 +16,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -127,10 +127,13 @@ public final class SnapshotFiles implements AutoCloseable {
     }
   }
 
+  /** A name that no file has, since a failed transfer deletes its file. */
   private Path file(String kind) {
-    return folder
-        .path()
-        .resolve(String.format(Locale.ROOT, "%s-%d", kind, numbers.incrementAndGet()));
+    Path file;
+    do {
+      file = folder.path().resolve(kind + "-" + numbers.incrementAndGet());
+    } while (Files.exists(file, LinkOption.NOFOLLOW_LINKS));
+    return file;
   }
 
   /**

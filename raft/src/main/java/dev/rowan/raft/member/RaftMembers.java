@@ -9,6 +9,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.raft.files.OwnFiles;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
 import dev.rowan.raft.transport.Discovery;
@@ -79,5 +80,19 @@ public final class RaftMembers {
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return RaftFolder.identity(folder);
+  }
+
+  /**
+   * Checks that a new member may take a folder. Changes nothing.
+   *
+   * @param folder has no {@linkplain #identity member}; need not exist
+   * @throws RaftException.WrongFolder if it holds data
+   */
+  public static void checkUnused(Path folder) throws RaftException {
+    try {
+      OwnFiles.checkUnused(folder);
+    } catch (IOException e) {
+      throw new RaftException.NotStarted(folder + ": " + e, e);
+    }
   }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.Asked;
 import dev.rowan.raft.Cluster;
+import dev.rowan.raft.Folders;
 import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.Ledger;
@@ -101,7 +102,7 @@ class RaftFolderTest {
   @Test
   void aLogThatIsGoneIsNotBegunAnew() throws Exception {
     Cluster cluster = used();
-    DurableFiles.clear(cluster.folder(1).resolve("log"));
+    Folders.clear(cluster.folder(1).resolve("log"));
 
     assertThatThrownBy(() -> cluster.open(1, RaftConfig.Start.NEW))
         .isInstanceOf(RaftException.DamagedLog.class)
@@ -116,7 +117,7 @@ class RaftFolderTest {
     try (Stream<Path> files = Files.list(gone)) {
       for (Path file : files.filter(each -> !each.endsWith("ledger")).toList()) {
         if (Files.isDirectory(file)) {
-          DurableFiles.clear(file);
+          Folders.clear(file);
         }
         Files.delete(file);
       }

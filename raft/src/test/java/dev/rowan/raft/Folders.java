@@ -1,0 +1,22 @@
+package dev.rowan.raft;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
+/** Folders of tests. */
+public final class Folders {
+  private Folders() {}
+
+  /** Empties a folder. Makes it if it is missing. */
+  public static void clear(Path folder) throws IOException {
+    Files.createDirectories(folder);
+    try (Stream<Path> found = Files.walk(folder)) {
+      for (Path file : found.skip(1).sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+}
