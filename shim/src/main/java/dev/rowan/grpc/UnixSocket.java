@@ -2,6 +2,8 @@ package dev.rowan.grpc;
 
 import dev.rowan.etcd.StartException;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -9,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,11 @@ import org.slf4j.LoggerFactory;
 /** Creates and removes the files of unix sockets. */
 final class UnixSocket {
   private static final Logger LOG = LoggerFactory.getLogger(UnixSocket.class);
+
+  /** S_IFMT and S_IFSOCK of stat(2). */
+  private static final int FILE_TYPE = 0xF000;
+
+  private static final int SOCKET = 0xC000;
 
   private UnixSocket() {}
 
@@ -28,9 +34,7 @@ final class UnixSocket {
   static void makeWay(ListenAddress address) throws StartException {
     Path path = address.path();
     try {
-      var attributes =
-          Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-      if (!attributes.isOther()) {
+      if (!isSocket(path)) {
         throw address.cannotListen(new IOException("the file is there and is no socket"));
       }
       if (isListenedOn(path)) {
@@ -44,11 +48,26 @@ final class UnixSocket {
     }
   }
 
-  private static boolean isListenedOn(Path path) {
+  /** Java's own attributes don't tell a socket from a pipe or a device. */
+  private static boolean isSocket(Path path) throws IOException {
+    int mode = (Integer) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+    return (mode & FILE_TYPE) == SOCKET;
+  }
+
+  /**
+   * Only a refused connection shows that the process is gone.
+   *
+   * @throws IOException for a socket of another user or type, or one whose queue is full
+   */
+  private static boolean isListenedOn(Path path) throws IOException {
     try (var probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      return probe.connect(UnixDomainSocketAddress.of(path));
-    } catch (IOException refused) {
+      probe.configureBlocking(false);
+      probe.connect(UnixDomainSocketAddress.of(path));
+      return true;
+    } catch (ConnectException refused) {
       return false;
+    } catch (SocketException e) {
+      throw new IOException("another process may use the socket: " + e.getMessage());
     }
   }
 
@@ -61,9 +80,15 @@ final class UnixSocket {
     }
   }
 
+  /** Removes a closed socket, unless another process has taken its name meanwhile. */
   static void remove(ListenAddress address) {
+    Path path = address.path();
     try {
-      Files.deleteIfExists(address.path());
+      if (isSocket(path) && !isListenedOn(path)) {
+        Files.delete(path);
+      }
+    } catch (NoSuchFileException e) {
+      LOG.atTrace().addKeyValue("socket", path).log("the socket is gone already");
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("socket", address.path())

@@ -5,8 +5,8 @@ import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
@@ -14,6 +14,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -31,6 +34,7 @@ final class SelfSignedCertificate {
   private static final Logger LOG = LoggerFactory.getLogger(SelfSignedCertificate.class);
 
   private static final String ALIAS = "rowan";
+  private static final String SUBJECT = "O=rowan";
   private static final String PASSWORD_VARIABLE = "ROWAN_KEYTOOL_PASSWORD";
   private static final int DAYS_OF_YEAR = 365;
   private static final int KEYTOOL_SECONDS_MAX = 60;
@@ -51,6 +55,7 @@ final class SelfSignedCertificate {
     String password = UUID.randomUUID().toString();
     Path store = certFile.resolveSibling("new-" + password + ".p12");
     try {
+      checkReplaceable(certFile, keyFile);
       // The folder may be the first one in the data directory, which only its owner may read.
       Files.createDirectories(
           certFile.toAbsolutePath().getParent(), PosixFilePermissions.asFileAttribute(FOLDER_MODE));
@@ -59,8 +64,10 @@ final class SelfSignedCertificate {
         KeyStore made = KeyStore.getInstance("PKCS12");
         made.load(in, password.toCharArray());
         Key key = made.getKey(ALIAS, password.toCharArray());
-        write(keyFile, "PRIVATE KEY", key.getEncoded());
+        // The certificate comes first, because the next start can recognise it if the key is
+        // missing.
         write(certFile, "CERTIFICATE", made.getCertificate(ALIAS).getEncoded());
+        write(keyFile, "PRIVATE KEY", key.getEncoded());
       } finally {
         Files.deleteIfExists(store);
       }
@@ -76,6 +83,31 @@ final class SelfSignedCertificate {
         .addKeyValue("certificate", certFile)
         .addKeyValue("years", asked.years())
         .log("made a self-signed certificate");
+  }
+
+  /** Refuses half a pair, unless it is a certificate that this class made. */
+  private static void checkReplaceable(Path certFile, Path keyFile) throws IOException {
+    for (Path file : List.of(certFile, keyFile)) {
+      if (Files.exists(file, LinkOption.NOFOLLOW_LINKS) && !isOwnCertificate(file)) {
+        throw new IOException(
+            file
+                + " is there without the other file of its pair, and was left as it is. Add that"
+                + " file, or move this one away");
+      }
+    }
+  }
+
+  private static boolean isOwnCertificate(Path file) throws IOException {
+    if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+      return false;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      return CertificateFactory.getInstance("X.509").generateCertificate(in)
+              instanceof X509Certificate certificate
+          && certificate.getIssuerX500Principal().getName().equals(SUBJECT);
+    } catch (CertificateException e) {
+      return false;
+    }
   }
 
   private static List<String> command(TlsConfig.SelfSigned asked, Path store) {
@@ -98,7 +130,7 @@ final class SelfSignedCertificate {
         "-validity",
         String.valueOf((long) asked.years() * DAYS_OF_YEAR),
         "-dname",
-        "O=rowan",
+        SUBJECT,
         "-ext",
         "BasicConstraints:critical=ca:true",
         "-ext",
@@ -138,14 +170,9 @@ final class SelfSignedCertificate {
 
   /** Writes a file that only its owner can read. It appears whole or not at all. */
   private static void write(Path file, String kind, byte[] der) throws IOException {
-    Path part = file.resolveSibling(file.getFileName() + ".new");
-    try {
-      Files.createFile(
-          part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    } catch (FileAlreadyExistsException e) {
-      // An interrupted start left it.
-      LOG.atDebug().addKeyValue("file", part).log("written over");
-    }
+    Path part = file.resolveSibling("new-" + UUID.randomUUID() + ".pem");
+    Files.createFile(
+        part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     Files.writeString(
         part, "-----BEGIN " + kind + "-----\n" + base64 + "\n-----END " + kind + "-----\n");
