@@ -98,7 +98,7 @@ final class Opening {
     Endpoint endpoint =
         replacesKine ? Predecessor.storeInPlaceOf(kine, config.endpoint()) : config.endpoint();
     if (config.history() != null && endpoint instanceof Endpoint.Server server) {
-      server.server().checkNamesWithHistory();
+      server.checkNamesWithHistory();
     }
     RevisionLog opened = openLog(endpoint);
     try {

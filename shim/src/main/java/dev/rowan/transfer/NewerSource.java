@@ -90,8 +90,8 @@ public final class NewerSource {
   /** The files or tables of a store. Those of etcd or kine may be next to them. */
   private static String files(Endpoint store, @Nullable QuorumConfig quorum) {
     if (!(store instanceof Endpoint.Sqlite(Path file))) {
-      return "Rowan's tables (head, instance, log, meta, store, rowan_schema_history, and if they exist"
-          + " history, history_state, history_value, moment)";
+      return "Rowan's tables (head, instance, log, meta, store, rowan_schema_history, and if it kept a"
+          + " history: history, history_state, history_value, moment)";
     }
     String log = quorum == null ? "" : " and " + quorum.folder().toAbsolutePath();
     return "%s with its -wal and -shm%s".formatted(file.toAbsolutePath(), log);

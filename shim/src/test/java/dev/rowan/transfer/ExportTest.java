@@ -60,6 +60,12 @@ class ExportTest {
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining("is there already");
     assertThat(Files.readString(file)).isEqualTo("mine");
+
+    Path link = Files.createSymbolicLink(folder.resolve("link.db"), folder.resolve("missing"));
+    assertThatThrownBy(() -> Export.write(endpoint("from.db"), link, null, (done, all) -> {}))
+        .hasMessageContaining("is there already");
+    assertThat(link).isSymbolicLink();
+    assertThat(folder.resolve("missing")).doesNotExist();
   }
 
   @Test

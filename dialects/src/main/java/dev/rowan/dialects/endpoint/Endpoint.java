@@ -156,6 +156,11 @@ public sealed interface Endpoint {
       return server().isFilled();
     }
 
+    /** Refuses if another program has a name that a store with a history needs. Creates nothing. */
+    default void checkNamesWithHistory() throws LogException {
+      server().checkNamesWithHistory();
+    }
+
     @Override
     default RevisionLog open(boolean unsafeNoFsync) throws LogException {
       return server().openLog();
