@@ -19,7 +19,7 @@ public final class CommandLine {
     List<String> rest = args.isEmpty() ? args : args.subList(1, args.size());
     return switch (command(args)) {
       case RestoreOptions.COMMAND -> RestoreOptions.parse(rest, env);
-      case TransferOptions.COPY -> TransferOptions.copy(rest);
+      case TransferOptions.COPY -> TransferOptions.copy(rest, env);
       case TransferOptions.IMPORT -> TransferOptions.importing(rest, env);
       case TransferOptions.EXPORT -> TransferOptions.export(rest, env);
       case InspectOptions.HISTORY -> InspectOptions.history(rest, env);

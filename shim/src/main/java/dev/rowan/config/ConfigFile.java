@@ -1,5 +1,6 @@
 package dev.rowan.config;
 
+import dev.rowan.dialects.TextFile;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -95,7 +96,7 @@ final class ConfigFile {
   private static Map<?, ?> mapping(FlagValue file) throws UsageException {
     Object root;
     try {
-      String yaml = Files.readString(Path.of(file.text()));
+      String yaml = TextFile.decode(Files.readAllBytes(Path.of(file.text())));
       root = new Load(SETTINGS).loadFromString(yaml);
     } catch (NoSuchFileException e) {
       throw file.error(": there is no file " + file.text());

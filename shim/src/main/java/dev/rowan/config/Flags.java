@@ -44,7 +44,11 @@ public final class Flags {
   private final List<Note> notes;
   private final Set<String> withoutEffect = new TreeSet<>();
 
-  private Flags(Map<String, FlagValue> given, List<Note> notes) {
+  /** The process's variables. Some complete a database's URL, also in a configuration file. */
+  final Map<String, String> env;
+
+  private Flags(Map<String, FlagValue> given, List<Note> notes, Map<String, String> env) {
+    this.env = env;
     this.given = given;
     this.notes = notes;
   }
@@ -70,7 +74,7 @@ public final class Flags {
     List<Note> notes = new ArrayList<>();
     Map<String, FlagValue> given = new HashMap<>(arguments);
     if (given.containsKey(Flag.HELP.key()) || given.containsKey(Flag.VERSION.key())) {
-      return new Flags(given, notes);
+      return new Flags(given, notes, env);
     }
     environment(env, notes).forEach(given::putIfAbsent);
     FlagValue file = given.get(Flag.CONFIG_FILE.key());
@@ -83,7 +87,7 @@ public final class Flags {
               file.text()));
       given = ConfigFile.read(file, notes);
     }
-    Flags flags = new Flags(given, notes);
+    Flags flags = new Flags(given, notes, env);
     flags.checkSupport();
     return flags;
   }
@@ -104,7 +108,7 @@ public final class Flags {
       variables.put(ETCD + flag.name(), env.getOrDefault(ETCD + flag.name(), ""));
     }
     List<Note> notes = new ArrayList<>();
-    return new Flags(given.isEmpty() ? environment(variables, notes) : given, notes);
+    return new Flags(given.isEmpty() ? environment(variables, notes) : given, notes, env);
   }
 
   private static Map<String, FlagValue> environment(Map<String, String> env, List<Note> notes)

@@ -210,7 +210,7 @@ final class KineOptions {
     // The endpoint may come from a configuration file, to which kine's flags don't apply.
     boolean own = endpoint.equals(translated.get(Flag.ENDPOINT.key()));
     boolean remote = own && !endpoint.text().startsWith("sqlite:");
-    Invocation server = Options.server(flags, remote ? databaseTls() : Map.of(), terminal);
+    Invocation server = Options.server(flags, remote ? connection() : Map.of(), terminal);
     if (!(server instanceof Invocation.Serve(var config, var notes))) {
       return server;
     }
@@ -320,7 +320,7 @@ final class KineOptions {
   }
 
   private void store(Map<String, String> env) {
-    String endpoint = KineEndpoint.complete(text("endpoint").strip());
+    String endpoint = KineEndpoint.complete(text("endpoint"));
     if (!NO_ENDPOINT.contains(endpoint)) {
       put(Flag.ENDPOINT, "endpoint", endpoint);
     } else if (PLACES.stream().noneMatch(place -> isPlace(place, env.getOrDefault(place, "")))) {
@@ -338,8 +338,8 @@ final class KineOptions {
     return !value.isEmpty() && !ofClients;
   }
 
-  /** TLS options for the database's URL, by PostgreSQL's names. */
-  private Map<String, String> databaseTls() throws UsageException {
+  /** Options for the database's URL, by PostgreSQL's names. */
+  private Map<String, String> connection() throws UsageException {
     Map<String, String> options = new HashMap<>();
     boolean unverified = given.isOn("skip-verify");
     options.put("sslcert", text("cert-file"));
@@ -349,6 +349,7 @@ final class KineOptions {
     if (unverified || !options.isEmpty()) {
       options.put("sslmode", unverified ? "require" : "verify-full");
     }
+    options.putAll(KineEndpoint.OPTIONS);
     return options;
   }
 }

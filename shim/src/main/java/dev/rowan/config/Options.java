@@ -128,7 +128,8 @@ final class Options {
     }
     Path dataDir = dataDir(flags);
     try {
-      return Endpoint.parse(endpoint == null ? "" : endpoint.text(), dataDir, connection);
+      return Endpoint.parse(
+          endpoint == null ? "" : endpoint.text(), dataDir, connection, flags.env);
     } catch (IllegalArgumentException e) {
       throw flags.get(Flag.ENDPOINT).error(": " + e.getMessage());
     }

@@ -121,7 +121,7 @@ final class TransferOptions {
 
   private TransferOptions() {}
 
-  static Invocation copy(List<String> args) throws UsageException {
+  static Invocation copy(List<String> args, Map<String, String> env) throws UsageException {
     Arguments given = Arguments.read(args, new CommandFlags(COPY, Set.of(), Set.of(AT), Set.of()));
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(COPY_HELP);
@@ -130,8 +130,8 @@ final class TransferOptions {
     if (ends.size() != 2) {
       throw new UsageException("copy needs two databases: rowan copy FROM TO");
     }
-    Endpoint from = endpoint("copy: FROM", ends.getFirst());
-    Endpoint to = endpoint("copy: TO", ends.getLast());
+    Endpoint from = endpoint("copy: FROM", ends.getFirst(), env);
+    Endpoint to = endpoint("copy: TO", ends.getLast(), env);
     if (from.equals(to)) {
       throw new UsageException("copy: FROM and TO are the same");
     }
@@ -162,7 +162,11 @@ final class TransferOptions {
     }
     if (from.startsWith(KINE)) {
       return new Invocation.KineImport(
-          endpoint("--from", from.substring(KINE.length()), KineEndpoint::parse), to);
+          endpoint(
+              "--from",
+              from.substring(KINE.length()),
+              (url, dir) -> KineEndpoint.parse(url, dir, env)),
+          to);
     }
     if (from.contains("://")) {
       throw new UsageException(
@@ -211,8 +215,9 @@ final class TransferOptions {
     return value == null ? null : MomentArgument.parse(value);
   }
 
-  private static Endpoint endpoint(String label, String url) throws UsageException {
-    return endpoint(label, url, Endpoint::parse);
+  private static Endpoint endpoint(String label, String url, Map<String, String> env)
+      throws UsageException {
+    return endpoint(label, url, (text, dir) -> Endpoint.parse(text, dir, Map.of(), env));
   }
 
   private static Endpoint endpoint(

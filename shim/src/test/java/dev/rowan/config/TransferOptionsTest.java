@@ -24,6 +24,24 @@ class TransferOptionsTest {
     return parse(line, Map.of());
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--endpoint postgres://h/d",
+        "kine --endpoint postgres://h/d",
+        "copy sqlite:///a.db postgres://h/d",
+        "export f --endpoint postgres://h/d",
+        "restore f --endpoint postgres://h/d",
+        "import --from kine:postgres://h/d",
+        "history /k --endpoint postgres://h/d"
+      })
+  void everyCommandReadsTheVariablesOfLibpq(String line) {
+    List<String> args = List.of(line.split(" ", -1));
+
+    assertThatThrownBy(() -> CommandLine.parse(args, Map.of("PGSSLMODE", "strict"), false))
+        .hasMessageContaining("PGSSLMODE=strict");
+  }
+
   @Test
   void copyTakesTwoEndpoints() throws Exception {
     Invocation.Copy copy = (Invocation.Copy) parse("copy sqlite:///a.db postgres://u:p@h/d");

@@ -29,12 +29,9 @@ final class ClientKey {
    * @throws IllegalArgumentException if a file is missing or can't be used; the message names it
    */
   static void check(@Nullable String certificate, @Nullable String key) {
-    if (certificate == null && key == null) {
-      return;
-    }
+    checkBoth(certificate, key);
     if (certificate == null || key == null) {
-      throw new IllegalArgumentException(
-          "the endpoint names only one of sslcert and sslkey; both are needed");
+      return;
     }
     try {
       var _ = PemFiles.keyManagers(Path.of(certificate), Path.of(key));
@@ -43,7 +40,14 @@ final class ClientKey {
     }
   }
 
-  private static IllegalArgumentException refused(Exception e) {
+  static void checkBoth(@Nullable String certificate, @Nullable String key) {
+    if ((certificate == null) != (key == null)) {
+      throw new IllegalArgumentException(
+          "the endpoint names only one of sslcert and sslkey; both are needed");
+    }
+  }
+
+  static IllegalArgumentException refused(Exception e) {
     return new IllegalArgumentException(
         "the endpoint's sslcert and sslkey cannot be used: " + e.getMessage(), e);
   }

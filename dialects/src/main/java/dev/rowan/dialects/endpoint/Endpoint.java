@@ -3,6 +3,7 @@ package dev.rowan.dialects.endpoint;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.TextFile;
 import dev.rowan.dialects.mysql.MysqlDatabase;
 import dev.rowan.dialects.postgres.PostgresDatabase;
 import dev.rowan.dialects.server.ServerDatabase;
@@ -10,9 +11,14 @@ import dev.rowan.dialects.sqlite.ExistingFile;
 import dev.rowan.dialects.sqlite.SqliteKine;
 import dev.rowan.dialects.sqlite.SqliteLog;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** The location of the log, parsed from the URL that an operator configures. Immutable. */
 public sealed interface Endpoint {
@@ -51,7 +57,17 @@ public sealed interface Endpoint {
    * @param options options of a URL, by PostgreSQL's names, that count where it hasn't got them
    */
   static Endpoint parse(String endpoint, Path dataDir, Map<String, String> options) {
-    String trimmed = endpoint.strip();
+    return parse(endpoint, dataDir, options, Map.of());
+  }
+
+  /**
+   * Parses an endpoint, as {@link #parse(String, Path, Map)} does.
+   *
+   * @param env the process's variables, of which libpq's complete a PostgreSQL URL
+   */
+  static Endpoint parse(
+      String endpoint, Path dataDir, Map<String, String> options, Map<String, String> env) {
+    String trimmed = TextFile.value(endpoint).strip();
     if (trimmed.isEmpty() || trimmed.equals("sqlite") || trimmed.equals("sqlite://")) {
       return new Sqlite(dataDir.resolve(DEFAULT_FILE));
     }
@@ -60,7 +76,8 @@ public sealed interface Endpoint {
     String rest = colon < 0 ? "" : trimmed.substring(colon + "://".length());
     return switch (scheme) {
       case "sqlite" -> SqliteUrl.parse(rest);
-      case "postgres", "postgresql", "jdbc:postgresql" -> PostgresUrl.parse(rest, options);
+      case "postgres", "postgresql", "jdbc:postgresql" ->
+          new PostgresUrl(rest).endpoint(options, env, scheme.startsWith("jdbc:"));
       case "mysql", "mariadb", "jdbc:mysql", "jdbc:mariadb" -> MysqlUrl.parse(rest, options);
       case "litestream" ->
           throw new IllegalArgumentException(
@@ -149,11 +166,20 @@ public sealed interface Endpoint {
 
   /** A database on a server. */
   sealed interface Server extends Endpoint {
+    /** The database that the endpoint names. */
     ServerDatabase server();
+
+    /** Settings that have no effect or a surprising one, for the log. */
+    List<String> warnings();
+
+    /** Where Rowan's store is or will be. Creates nothing. */
+    default Server store() throws LogException {
+      return this;
+    }
 
     /** Whether there is a store that was written to. Creates nothing. */
     default boolean isFilled() throws LogException {
-      return server().isFilled();
+      return store().server().isFilled();
     }
 
     /** Refuses if another program has a name that a store with a history needs. Creates nothing. */
@@ -163,13 +189,24 @@ public sealed interface Endpoint {
 
     @Override
     default RevisionLog open(boolean unsafeNoFsync) throws LogException {
-      return server().openLog();
+      return store().openLog();
     }
 
     @Override
     default RevisionLog openExisting() throws LogException {
-      server().checkExists();
-      return server().openLog();
+      store().server().checkExists();
+      return store().openLog();
+    }
+
+    private RevisionLog openLog() throws LogException {
+      RevisionLog log = server().openLog();
+      for (String warning : warnings()) {
+        LoggerFactory.getLogger(Endpoint.class)
+            .atWarn()
+            .addKeyValue("reason", warning)
+            .log("check a setting of the database");
+      }
+      return log;
     }
 
     @Override
@@ -189,20 +226,66 @@ public sealed interface Endpoint {
   }
 
   /**
-   * A PostgreSQL database.
+   * A PostgreSQL database. Endpoints are equal if their hosts, databases and properties are.
    *
-   * @param hosts as in {@code h1:5432,h2}
-   * @param properties of the driver, by its names, including user and password; and Rowan's own
-   *     {@code password_file} and {@code pooler}
+   * @param hosts as in {@code h1:5432,h2,/run/postgresql}
+   * @param properties of the driver, by its names, including user and password; and Rowan's own,
+   *     such as {@code password_file} and {@code pooler}
    */
-  record Postgres(String hosts, String database, Map<String, String> properties) implements Server {
+  record Postgres(
+      String hosts,
+      String database,
+      Map<String, String> properties,
+      List<String> warnings,
+      OtherPlaces others)
+      implements Server {
     public Postgres {
       properties = Map.copyOf(properties);
+      warnings = List.copyOf(warnings);
+    }
+
+    public Postgres(String hosts, String database, Map<String, String> properties) {
+      this(hosts, database, properties, List.of(), new OtherPlaces(List.of()));
+    }
+
+    Postgres in(String other) {
+      return new Postgres(hosts, other, properties, warnings, new OtherPlaces(others.in(other)));
+    }
+
+    Postgres or(List<OtherPlaces.Place> places) {
+      return new Postgres(hosts, database, properties, warnings, new OtherPlaces(places));
+    }
+
+    Postgres warning(String warning) {
+      List<String> all = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
+      return new Postgres(hosts, database, properties, all, others);
     }
 
     @Override
     public ServerDatabase server() {
+      return postgres();
+    }
+
+    PostgresDatabase postgres() {
       return new PostgresDatabase(hosts, database, properties);
+    }
+
+    @Override
+    public Server store() throws LogException {
+      return others.choose(this);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Postgres that
+          && hosts.equals(that.hosts)
+          && database.equals(that.database)
+          && properties.equals(that.properties);
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(hosts, database, properties);
     }
 
     /** Without the properties: passwords are among them. */
@@ -215,13 +298,19 @@ public sealed interface Endpoint {
   /**
    * A MySQL or MariaDB database.
    *
-   * @param hosts as in {@code h1:3306,h2}
+   * @param hosts as in {@code h1:3306,h2,/run/mysqld/mysqld.sock}
    * @param properties of the driver, by its names, including user and password; and Rowan's own
    *     {@code password_file}
    */
-  record Mysql(String hosts, String database, Map<String, String> properties) implements Server {
+  record Mysql(String hosts, String database, Map<String, String> properties, List<String> warnings)
+      implements Server {
     public Mysql {
       properties = Map.copyOf(properties);
+      warnings = List.copyOf(warnings);
+    }
+
+    public Mysql(String hosts, String database, Map<String, String> properties) {
+      this(hosts, database, properties, List.of());
     }
 
     @Override

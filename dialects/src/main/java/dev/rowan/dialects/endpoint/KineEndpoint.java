@@ -1,22 +1,27 @@
 package dev.rowan.dialects.endpoint;
 
+import dev.rowan.dialects.TextFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
  * The endpoint of kine's database. It has the format of Rowan's endpoints. But without a database
  * name, kine and K3s use the database {@value #DEFAULT_DATABASE}. In PostgreSQL, they use the lower
- * case of a name in the URL's path.
+ * case of a name in the URL's path, and ignore PGDATABASE.
  */
 public final class KineEndpoint {
   private static final String DEFAULT_DATABASE = "kubernetes";
 
-  /** An endpoint that names Rowan's default database explicitly. */
-  private static final Pattern NAMED = Pattern.compile("([^/]/|[?&]dbname=)rowan([?&]|$)");
+  /** Options with which Rowan's endpoint ignores PGDATABASE, as kine does. */
+  public static final Map<String, String> OPTIONS = Map.of("dbname", PostgresUrl.DEFAULT_DATABASE);
 
-  /** kine passes this parameter on as it is. */
-  private static final Pattern PARAMETER = Pattern.compile("[?&]dbname=");
+  /** A MySQL endpoint that names Rowan's default database explicitly. */
+  private static final Pattern NAMED = Pattern.compile("[^/]/rowan([?&]|$)");
+
+  private static final String MYSQL_SOCKET = "/var/run/mysqld/mysqld.sock";
 
   private KineEndpoint() {}
 
@@ -26,18 +31,26 @@ public final class KineEndpoint {
    * @throws IllegalArgumentException if Rowan can't use it
    */
   public static Endpoint parse(String endpoint, Path dataDir) {
+    return parse(endpoint, dataDir, Map.of());
+  }
+
+  /** The same, with the process's variables. */
+  public static Endpoint parse(String endpoint, Path dataDir, Map<String, String> env) {
     String complete = complete(endpoint);
-    return of(complete, Endpoint.parse(complete, dataDir));
+    return of(complete, Endpoint.parse(complete, dataDir, OPTIONS, env));
   }
 
   /** Adds kine's default user, password and host to an endpoint that is only a scheme. */
   public static String complete(String endpoint) {
-    return switch (endpoint) {
+    String trimmed = TextFile.value(endpoint).strip();
+    return switch (trimmed) {
       case "postgres://", "postgresql://" -> "postgres://postgres:postgres@localhost/";
-      // Without a client certificate, kine uses the unix socket. There the driver has no timeouts,
-      // and a server that hangs would stop Rowan.
-      case "mysql://" -> "mysql://root@127.0.0.1/";
-      default -> endpoint;
+      // kine uses the unix socket where earlier releases used TCP, so both count.
+      case "mysql://" ->
+          Files.exists(Path.of(MYSQL_SOCKET))
+              ? "mysql://root@127.0.0.1," + MYSQL_SOCKET.replace("/", "%2F") + "/"
+              : "mysql://root@127.0.0.1/";
+      default -> trimmed;
     };
   }
 
@@ -48,20 +61,17 @@ public final class KineEndpoint {
    * @param parsed the same, as Rowan understands it
    */
   public static Endpoint of(String endpoint, Endpoint parsed) {
-    if (NAMED.matcher(endpoint).find()) {
-      return parsed;
-    }
+    String text = endpoint.strip();
     return switch (parsed) {
-      case Endpoint.Mysql(var hosts, var database, var properties)
-          when database.equals(MysqlUrl.DEFAULT_DATABASE) ->
-          new Endpoint.Mysql(hosts, DEFAULT_DATABASE, properties);
-      case Endpoint.Postgres(var hosts, var database, var properties)
-          when database.equals(PostgresUrl.DEFAULT_DATABASE) ->
-          new Endpoint.Postgres(hosts, DEFAULT_DATABASE, properties);
-      case Endpoint.Postgres(var hosts, var database, var properties)
-          when !PARAMETER.matcher(endpoint).find() ->
-          new Endpoint.Postgres(hosts, database.toLowerCase(Locale.ROOT), properties);
-      case Endpoint.Sqlite _, Endpoint.Mysql _, Endpoint.Postgres _ -> parsed;
+      case Endpoint.Mysql(var hosts, var database, var properties, var warnings)
+          when database.equals(MysqlUrl.DEFAULT_DATABASE) && !NAMED.matcher(text).find() ->
+          new Endpoint.Mysql(hosts, DEFAULT_DATABASE, properties, warnings);
+      case Endpoint.Postgres postgres -> {
+        PostgresUrl url = new PostgresUrl(text.substring(text.indexOf("://") + "://".length()));
+        String database = Objects.requireNonNullElse(url.databaseOfKine(), DEFAULT_DATABASE);
+        yield database.equals(postgres.database()) ? postgres : postgres.in(database);
+      }
+      case Endpoint.Sqlite _, Endpoint.Mysql _ -> parsed;
     };
   }
 }

@@ -1,14 +1,13 @@
 package dev.rowan.dialects.endpoint;
 
-import dev.rowan.dialects.mysql.MysqlTls;
 import dev.rowan.dialects.server.PasswordFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.Locale;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -19,9 +18,8 @@ import org.mariadb.jdbc.Driver;
 
 /**
  * The rest of a {@code mysql://} or {@code mariadb://} endpoint: a URL, or the Go driver's DSN,
- * which kine uses. It accepts the TLS options of PostgreSQL's URLs, of MySQL's own programs and of
- * the Go driver, and translates them for MariaDB's Java driver. That driver's own options are
- * passed on.
+ * which kine uses. It translates the Go driver's options for MariaDB's Java driver. That driver's
+ * own options are passed on. Other names are system variables of the server.
  */
 final class MysqlUrl {
   /** The database if the endpoint names none. */
@@ -33,7 +31,7 @@ final class MysqlUrl {
    */
   private static final Pattern DSN =
       Pattern.compile(
-          "(?:(?<login>.*)@)?(?<net>tcp|unix|cloudsql)\\((?<address>[^)]*)\\)"
+          "(?:(?<login>.*)@)?(?<net>tcp[46]?|unix|cloudsql)\\((?<address>[^)]*)\\)"
               + "(?:/(?<rest>[^?]*))?(?:\\?(?<options>.*))?");
 
   /** An endpoint whose options begin at the first question mark, whatever they contain. */
@@ -52,7 +50,9 @@ final class MysqlUrl {
           "loc",
           "multiStatements",
           "interpolateParams",
-          "allowNativePasswords",
+          "allowAllFiles",
+          "allowOldPasswords",
+          "timeTruncate",
           "checkConnLiveness",
           "clientFoundRows",
           "columnsWithAlias",
@@ -66,13 +66,20 @@ final class MysqlUrl {
           "transactionIsolation",
           "initSql",
           "useServerPrepStmts",
-          "autocommit",
           "dumpQueriesOnException",
           "tlsSocketType");
 
-  private static final Pattern DURATION = Pattern.compile("([0-9]+)(ms|s|m)");
+  /** A part of a duration in Go's syntax, such as 1m30s. */
+  private static final Pattern DURATION =
+      Pattern.compile("\\G([0-9]+\\.?[0-9]*|\\.[0-9]+)(ns|[uµμ]s|ms|s|m|h)");
+
+  /** The Go driver's socket for {@code unix()}. */
+  private static final String DEFAULT_SOCKET = "/tmp/mysql.sock";
 
   private final Map<String, String> properties = new LinkedHashMap<>();
+  private final List<String> warnings = new ArrayList<>();
+  private final MysqlTlsOptions tls = new MysqlTlsOptions(properties, warnings);
+  private final MysqlVariables variables = new MysqlVariables(warnings);
 
   /** Whether messages may contain option names. */
   private boolean named;
@@ -84,7 +91,7 @@ final class MysqlUrl {
 
   static Endpoint.Mysql parse(String rest, Map<String, String> options) {
     MysqlUrl url = new MysqlUrl();
-    options.forEach(url::option);
+    options.forEach(url.tls::flag);
     url.named = !LOGIN.matcher(rest).find();
     Matcher dsn = DSN.matcher(rest);
     if (dsn.matches()) {
@@ -105,16 +112,18 @@ final class MysqlUrl {
   }
 
   private void dsn(Matcher dsn) {
-    if (!dsn.group("net").equals("tcp")) {
+    if (dsn.group("net").equals("cloudsql")) {
       throw new IllegalArgumentException(
-          "the endpoint's "
-              + dsn.group("net")
-              + "(...) is not supported; name a host: user:password@tcp(localhost:3306)/rowan");
+          "the endpoint's cloudsql(...) is not supported; name the proxy: tcp(localhost:3306) or"
+              + " unix(/path)");
     }
     if (dsn.group("login") != null) {
       login(dsn.group("login"), false);
     }
     hosts = dsn.group("address");
+    if (dsn.group("net").equals("unix")) {
+      hosts = hosts.isEmpty() ? DEFAULT_SOCKET : Path.of(hosts).toAbsolutePath().toString();
+    }
     database = dsn.group("rest") == null ? "" : dsn.group("rest");
   }
 
@@ -140,68 +149,67 @@ final class MysqlUrl {
   }
 
   private void option(String name, String value) {
+    Setting setting = Setting.ofUrl(name, value);
     switch (name) {
-      case "sslmode", "ssl-mode", "tls" -> mode(name, value);
-      case "sslrootcert", "ssl-ca" -> file(name, value, MysqlTls.ROOT);
-      case "sslcert", "ssl-cert" -> file(name, value, MysqlTls.CERTIFICATE);
-      case "sslkey", "ssl-key" -> file(name, value, MysqlTls.KEY);
-      case "connect_timeout" -> properties.put("connectTimeout", value + "000");
-      case "timeout" -> properties.put("connectTimeout", millis(name, value));
-      case "readTimeout" -> properties.put("socketTimeout", millis(name, value));
+      case "connect_timeout" -> properties.put("connectTimeout", seconds(setting) + "000");
+      case "timeout" -> properties.put("connectTimeout", millis(setting));
+      case "readTimeout" -> properties.put("socketTimeout", millis(setting));
+      case "compress" ->
+          properties.put("useCompression", Boolean.toString(MysqlTlsOptions.isOn(setting)));
+      case "maxAllowedPacket" -> {
+        // For the Go driver, 0 means the server's limit. Rowan always reads that.
+        if (!value.matches("0+|-[0-9]+")) {
+          properties.put(name, value);
+        }
+      }
       case PasswordFile.OPTION -> properties.put(name, value);
       case "application_name" -> properties.put("connectionAttributes", "program_name:" + value);
+      case MysqlVariables.OPTION -> variables.add(value);
+      case "transactionReplay", "useAffectedRows" ->
+          warnings.add(setting + " has no effect: Rowan's guarantees depend on it");
       default -> {
-        if (!HARMLESS.contains(name)) {
+        if (tls.option(name, value) || HARMLESS.contains(name)) {
+          return;
+        }
+        if (MysqlVariables.isName(name)) {
+          variables.add(name + "=" + value);
+        } else {
           driverOption(name, value);
         }
       }
     }
   }
 
-  /** Accepts the modes of PostgreSQL, of MySQL's programs and of the Go driver. */
-  private void mode(String name, String value) {
-    String mode =
-        switch (value.toLowerCase(Locale.ROOT).replace('_', '-')) {
-          case "disable", "disabled", "false" -> "disable";
-          case "prefer", "preferred", "allow" -> "allow";
-          case "require", "required", "skip-verify" -> "trust";
-          case "verify-ca" -> "verify-ca";
-          case "verify-full", "verify-identity", "true" -> "verify-full";
-          default ->
-              throw new IllegalArgumentException(
-                  "the endpoint's "
-                      + name
-                      + "="
-                      + value
-                      + " is not supported; use disable, prefer, require, verify-ca or"
-                      + " verify-full");
-        };
-    properties.put("sslMode", mode);
-    properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+  private static String seconds(Setting setting) {
+    if (!setting.value().matches("[0-9]{1,6}")) {
+      throw setting.refused("is not a number of seconds");
+    }
+    return setting.value();
   }
 
-  private void file(String name, String value, String property) {
-    if (!Files.isReadable(Path.of(value))) {
-      throw new IllegalArgumentException(
-          "the endpoint's " + name + "=" + value + " is not a file that can be read");
+  /** Rounds up, because 0 means no limit. The cast limits the result to the driver's largest. */
+  private static String millis(Setting setting) {
+    String text = setting.value().equals("0") ? "0s" : setting.value();
+    Matcher part = DURATION.matcher(text);
+    double millis = 0;
+    int end = 0;
+    while (part.find()) {
+      double number = Double.parseDouble(part.group(1));
+      millis +=
+          switch (part.group(2)) {
+            case "h" -> number * 3_600_000;
+            case "m" -> number * 60_000;
+            case "s" -> number * 1_000;
+            case "ms" -> number;
+            case "ns" -> number / 1_000_000;
+            default -> number / 1_000;
+          };
+      end = part.end();
     }
-    properties.put(property, value);
-    properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
-  }
-
-  private static String millis(String name, String value) {
-    Matcher duration = DURATION.matcher(value);
-    if (!duration.matches()) {
-      throw new IllegalArgumentException(
-          "the endpoint's " + name + "=" + value + " is not a duration, such as 5s or 500ms");
+    if (end == 0 || end < text.length()) {
+      throw setting.refused("is not a duration, such as 5s, 1m30s or 500ms");
     }
-    long number = Long.parseLong(duration.group(1));
-    return Long.toString(
-        switch (duration.group(2)) {
-          case "ms" -> number;
-          case "s" -> number * 1_000;
-          default -> number * 60_000;
-        });
+    return Integer.toString((int) Math.ceil(millis));
   }
 
   private void driverOption(String name, String value) {
@@ -232,15 +240,10 @@ final class MysqlUrl {
       throw new IllegalArgumentException(
           "the endpoint has a password and a " + PasswordFile.OPTION + "; leave one out");
     }
-    ClientKey.check(properties.get(MysqlTls.CERTIFICATE), properties.get(MysqlTls.KEY));
-    if (!properties.containsKey("sslMode")) {
-      properties.put("sslMode", "allow");
-      properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
-    } else if (properties.containsKey(MysqlTls.ROOT)) {
-      // Like libpq: if an endpoint names an authority, the certificate is checked.
-      properties.replace("sslMode", "trust", "verify-ca");
-    }
-    if (!Arrays.stream(hosts.split(",", -1)).allMatch(PostgresUrl.HOST.asMatchPredicate())) {
+    tls.apply();
+    variables.addTo(properties);
+    if (!Arrays.stream(hosts.split(",", -1))
+        .allMatch(host -> host.startsWith("/") || PostgresLocation.HOST.matcher(host).matches())) {
       // The message leaves the hosts out: they may be part of a login.
       throw new IllegalArgumentException(
           "the endpoint's hosts are not as in h1:3306,h2; in a user's name or password, write @ as"
@@ -249,6 +252,7 @@ final class MysqlUrl {
     return new Endpoint.Mysql(
         hosts.isEmpty() ? "localhost" : hosts,
         database.isEmpty() ? DEFAULT_DATABASE : database,
-        properties);
+        properties,
+        warnings);
   }
 }

@@ -1,272 +1,178 @@
 package dev.rowan.dialects.endpoint;
 
-import dev.rowan.dialects.postgres.PostgresTls;
-import dev.rowan.dialects.server.PasswordFile;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
+import dev.rowan.dialects.postgres.PostgresHost;
+import dev.rowan.dialects.postgres.PostgresSockets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import org.postgresql.PGProperty;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The rest of a {@code postgres://} endpoint: libpq's URL format and parameters, translated for
- * pgjdbc. pgjdbc's own parameters are passed on.
+ * The rest of a {@code postgres://} endpoint, in libpq's format. Of several values of a parameter,
+ * the first of these counts: the URL's, that of kine's flags, the service file's, the variable's.
  */
 final class PostgresUrl {
-  /** The database if the endpoint names none. */
+  /** The database if nothing names one. */
   static final String DEFAULT_DATABASE = "rowan";
-
-  private static final String VERIFY_FULL = "verify-full";
-
-  /** libpq's values of sslmode. */
-  private static final List<String> MODES =
-      List.of("disable", "allow", "prefer", "require", "verify-ca", VERIFY_FULL);
-
-  /** libpq's parameters that have the same meaning in pgjdbc, with pgjdbc's names. */
-  private static final Map<String, PGProperty> SAME =
-      Map.ofEntries(
-          Map.entry("user", PGProperty.USER),
-          Map.entry("password", PGProperty.PASSWORD),
-          Map.entry("sslmode", PGProperty.SSL_MODE),
-          Map.entry("sslrootcert", PGProperty.SSL_ROOT_CERT),
-          Map.entry("sslcert", PGProperty.SSL_CERT),
-          Map.entry("sslkey", PGProperty.SSL_KEY),
-          Map.entry("sslpassword", PGProperty.SSL_PASSWORD),
-          Map.entry("sslnegotiation", PGProperty.SSL_NEGOTIATION),
-          Map.entry("channel_binding", PGProperty.CHANNEL_BINDING),
-          Map.entry("require_auth", PGProperty.REQUIRE_AUTH),
-          Map.entry("gssencmode", PGProperty.GSS_ENC_MODE),
-          Map.entry("krbsrvname", PGProperty.KERBEROS_SERVER_NAME),
-          Map.entry("application_name", PGProperty.APPLICATION_NAME),
-          Map.entry("connect_timeout", PGProperty.CONNECT_TIMEOUT),
-          Map.entry("options", PGProperty.OPTIONS));
 
   /**
    * Hint for endpoints that can't be parsed. Messages don't quote them, because the text may be
    * part of a password.
    */
-  private static final String ENCODE =
+  static final String ENCODE =
       "in a user's name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
-
-  /** A host or an IPv6 address in brackets, with or without a port. */
-  static final Pattern HOST = Pattern.compile("(\\[[^]]*]|[^:\\[]*)(:[0-9]{1,5})?");
 
   /** If an endpoint matches, an apparent option name may be part of a password. */
   private static final Pattern LOGIN = Pattern.compile("[?].*@|[?&](ssl)?password=");
 
-  private final Map<String, String> properties = new LinkedHashMap<>();
-  private boolean named;
-  private String hosts = "";
-  private String ports = "";
-  private String database = "";
+  /** Server settings that choose the schema. */
+  private static final Pattern SCHEMA = Pattern.compile("(?i)search[_-]path|role=");
 
-  private PostgresUrl() {}
+  /** Parameters that choose a store within a server. */
+  private static final Set<String> WITHIN_SERVER = Set.of("dbname", "search_path", "role");
 
-  static Endpoint.Postgres parse(String rest, Map<String, String> options) {
-    PostgresUrl url = new PostgresUrl();
-    options.forEach(url::parameter);
-    url.named = !LOGIN.matcher(rest).find();
+  /** Parameters that choose the server, and the login that is meant for it. */
+  private static final Set<String> SERVER = Set.of("host", "hostaddr", "port", "user", "password");
+
+  private final Map<String, Setting> own = new LinkedHashMap<>();
+  private final boolean named;
+  private final String path;
+  private final @Nullable String databaseParameter;
+
+  PostgresUrl(String rest) {
+    named = !LOGIN.matcher(rest).find();
     int question = rest.indexOf('?');
     String location = question < 0 ? rest : rest.substring(0, question);
     int slash = location.indexOf('/');
-    url.authority(slash < 0 ? location : location.substring(0, slash));
     if (slash >= 0 && location.indexOf('@', slash) >= 0) {
       throw new IllegalArgumentException("the endpoint has an @ after its first /; " + ENCODE);
     }
-    url.database = slash < 0 ? "" : Query.decode(location.substring(slash + 1));
-    Query.parse(question < 0 ? "" : rest.substring(question + 1)).forEach(url::parameter);
-    return url.endpoint();
+    path = slash < 0 ? "" : Query.decode(location.substring(slash + 1));
+    Query.parse(question < 0 ? "" : rest.substring(question + 1))
+        .forEach((name, value) -> parameter(name, value, location.contains("@") || slash >= 0));
+    Setting database = own.get("dbname");
+    databaseParameter = database == null ? null : database.value();
+    fill("dbname", path);
+    authority(slash < 0 ? location : location.substring(0, slash));
+  }
+
+  /**
+   * @param located whether the text before the options is certainly more than a login's beginning
+   */
+  private void parameter(String name, String value, boolean located) {
+    String known = PostgresOptions.libpqName(name);
+    if (!located && value.contains("@") && !PostgresOptions.isKnown(known)) {
+      throw new IllegalArgumentException("the endpoint has an @ after its ?; " + ENCODE);
+    }
+    own.put(known, Setting.ofUrl(name, value));
+  }
+
+  /** Sets what the URL's parameters have left open. */
+  private void fill(String name, String value) {
+    if (!value.isEmpty()) {
+      own.putIfAbsent(name, Setting.ofUrl(name, value));
+    }
   }
 
   private void authority(String authority) {
     int at = authority.lastIndexOf('@');
-    hosts = Query.decode(authority.substring(at + 1));
-    if (at >= 0) {
-      String login = authority.substring(0, at);
-      int colon = login.indexOf(':');
-      properties.put("user", Query.decode(colon < 0 ? login : login.substring(0, colon)));
-      if (colon >= 0) {
-        properties.put("password", Query.decode(login.substring(colon + 1)));
-      }
+    String[] login = authority.substring(0, Math.max(0, at)).split(":", 2);
+    fill("user", Query.decode(login[0]));
+    fill("password", login.length < 2 ? "" : Query.decode(login[1]));
+    List<PostgresHost> hosts =
+        Stream.of(Query.decode(authority.substring(at + 1)).split(",", -1))
+            .map(PostgresHost::parse)
+            .toList();
+    hosts.forEach(PostgresLocation::check);
+    String ports = hosts.stream().map(PostgresHost::port).collect(Collectors.joining(","));
+    Setting replacing = own.get("host");
+    if (replacing == null) {
+      fill("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
+      fill("port", ports);
+    } else if (hosts.size() == 1 && !ports.isEmpty()) {
+      // Earlier releases dropped the port together with the host, so a store may be at the default
+      // port.
+      boolean moves = !replacing.value().startsWith("/");
+      own.putIfAbsent("port", new Setting(ports, "the port before the endpoint's host=", moves));
     }
   }
 
-  private void parameter(String name, String value) {
-    PGProperty same = SAME.get(name);
-    if (same != null) {
-      properties.put(same.getName(), value);
-      return;
-    }
-    switch (name) {
-      case "host" -> hosts = value;
-      case "port" -> ports = value;
-      case "dbname" -> database = value;
-      case "fallback_application_name" -> properties.putIfAbsent("ApplicationName", value);
-      case "keepalives" -> properties.put("tcpKeepAlive", Boolean.toString(!value.equals("0")));
-      case "load_balance_hosts" ->
-          properties.put("loadBalanceHosts", Boolean.toString(value.equals("random")));
-      case "target_session_attrs" -> targetSession(value);
-      case PasswordFile.OPTION -> properties.put(name, value);
-      case "pooler" -> pooler(value);
-      case "client_encoding" -> clientEncoding(value);
-      // The next ones are for the driver of kine.
-      case "search_path" -> properties.put(PGProperty.CURRENT_SCHEMA.getName(), value);
-      case "default_query_exec_mode", "statement_cache_capacity", "description_cache_capacity" -> {
-        // Rowan finds out by itself what it may prepare.
-      }
-      default -> driverParameter(name, value);
-    }
-  }
-
-  private void targetSession(String value) {
-    String type =
-        switch (value) {
-          case "any" -> "any";
-          case "primary", "read-write" -> "primary";
-          default ->
-              throw new IllegalArgumentException(
-                  "the endpoint's target_session_attrs="
-                      + value
-                      + " is not supported: Rowan reads and writes on the primary");
-        };
-    properties.put(PGProperty.TARGET_SERVER_TYPE.getName(), type);
-  }
-
-  private void pooler(String value) {
-    if (!value.equals("true") && !value.equals("false")) {
-      throw new IllegalArgumentException(
-          "the endpoint's pooler=" + value + " is not supported; use true or false");
-    }
-    properties.put("pooler", value);
-  }
-
-  private static void clientEncoding(String value) {
-    String plain = value.toUpperCase(Locale.ROOT).replace("-", "");
-    if (!plain.equals("UTF8") && !plain.equals("AUTO")) {
-      throw new IllegalArgumentException(
-          "the endpoint's client_encoding=" + value + " is not supported; it is always UTF8");
-    }
-  }
-
-  private void driverParameter(String name, String value) {
-    if (Arrays.stream(PGProperty.values()).noneMatch(known -> known.getName().equals(name))) {
-      throw new IllegalArgumentException(
-          "the endpoint's parameter "
-              + (named ? name + " " : "")
-              + "is not known, or the driver does not support it"
-              + (named ? "" : "; in a password, write & as %26 and ? as %3F"));
-    }
-    properties.put(name, value);
-  }
-
-  private Endpoint.Postgres endpoint() {
-    if (hosts.startsWith("/") || hosts.startsWith("@")) {
-      throw new IllegalArgumentException(
-          "the endpoint's host "
-              + hosts
-              + " is a Unix socket, which the driver cannot use; name a host, such as localhost");
-    }
-    String[] names = (hosts.isEmpty() ? "localhost" : hosts).split(",", -1);
-    if (names.length > 1) {
-      properties.putIfAbsent(PGProperty.TARGET_SERVER_TYPE.getName(), "primary");
-    }
-    tls();
-    if (properties.containsKey(PasswordFile.OPTION)
-        && properties.containsKey(PGProperty.PASSWORD.getName())) {
-      throw new IllegalArgumentException(
-          "the endpoint has a password and a " + PasswordFile.OPTION + "; leave one out");
-    }
-    String timeout = properties.getOrDefault(PGProperty.CONNECT_TIMEOUT.getName(), "0");
-    if (!timeout.matches("[0-9]{1,6}")) {
-      throw new IllegalArgumentException(
-          "the endpoint's connect_timeout=" + timeout + " is not a number of seconds");
-    }
-    String located = withPorts(names);
-    if (!Arrays.stream(located.split(",", -1)).allMatch(HOST.asMatchPredicate())) {
-      throw new IllegalArgumentException("the endpoint's port is not a number; " + ENCODE);
-    }
-    return new Endpoint.Postgres(
-        located, database.isEmpty() ? DEFAULT_DATABASE : database, properties);
-  }
-
-  /** Checks the TLS options, with libpq's rules. */
-  private void tls() {
-    String mode = properties.get(PGProperty.SSL_MODE.getName());
-    if (mode != null && !MODES.contains(mode)) {
-      throw new IllegalArgumentException(
-          "the endpoint's sslmode=" + mode + " is not supported; use one of " + MODES);
-    }
-    String root = properties.get(PGProperty.SSL_ROOT_CERT.getName());
-    boolean system = PostgresTls.SYSTEM.equals(root);
-    if (system) {
-      hostIsAlwaysChecked();
-    } else if (root != null && !root.isEmpty()) {
-      checkReadable(root);
-      // If an endpoint names an authority, libpq checks the certificate.
-      properties.replace(PGProperty.SSL_MODE.getName(), "require", "verify-ca");
-    }
-    if (clientKeyIsPem(system) || system) {
-      String own = properties.put(PGProperty.SSL_FACTORY.getName(), PostgresTls.class.getName());
-      if (own != null) {
-        throw new IllegalArgumentException(
-            "the endpoint's sslfactory contradicts its sslkey or sslrootcert, which Rowan reads");
-      }
-    }
-  }
-
-  private void hostIsAlwaysChecked() {
-    String mode = properties.getOrDefault(PGProperty.SSL_MODE.getName(), VERIFY_FULL);
-    if (!mode.equals(VERIFY_FULL)) {
-      throw new IllegalArgumentException(
-          "the endpoint's sslmode="
-              + mode
-              + " is too weak for sslrootcert=system; leave it out, or say verify-full");
-    }
-    properties.put(PGProperty.SSL_MODE.getName(), mode);
-  }
-
-  private static void checkReadable(String root) {
-    if (!Files.isReadable(Path.of(root)) || Files.isDirectory(Path.of(root))) {
-      throw new IllegalArgumentException(
-          "the endpoint's sslrootcert=" + root + " is not a file that can be read");
-    }
+  /** The database that kine uses with this URL, whatever a variable names; null for its default. */
+  @Nullable String databaseOfKine() {
+    String name = databaseParameter == null ? path.toLowerCase(Locale.ROOT) : databaseParameter;
+    return name.isEmpty() ? null : name;
   }
 
   /**
-   * Whether Rowan has to read the client's key. The driver reads other formats by itself.
+   * Completes the URL.
    *
-   * @param pemOnly whether the driver can't be used for the key
+   * @param options of kine's flags
+   * @param jdbc whether the scheme is pgjdbc's
    */
-  private boolean clientKeyIsPem(boolean pemOnly) {
-    String key = properties.get(PGProperty.SSL_KEY.getName());
-    boolean pem = key != null && ClientKey.isPem(key);
-    if (pem || pemOnly) {
-      ClientKey.check(properties.get(PGProperty.SSL_CERT.getName()), key);
+  Endpoint.Postgres endpoint(Map<String, String> options, Map<String, String> env, boolean jdbc) {
+    Libpq libpq = new Libpq(env);
+    Map<String, Setting> all = libpq.settings(own);
+    options.forEach(
+        (name, value) -> all.merge(name, Setting.ofUrl(name, value), PostgresUrl::flag));
+    own.forEach((name, setting) -> {
+      // The URL's parameters come last, also where two names set the same thing.
+      Setting before = all.remove(name);
+      boolean open = setting.value().isEmpty() && (name.equals("user") || name.equals("password"));
+      all.put(name, open && before != null ? before : setting);
+    });
+    Endpoint.Postgres endpoint = PostgresOptions.endpoint(all, libpq, named, jdbc);
+    Map<List<String>, OtherPlaces.Place> others = new LinkedHashMap<>();
+    Map<String, Setting> fewer = new LinkedHashMap<>(all);
+    for (Set<String> names : List.of(WITHIN_SERVER, SERVER)) {
+      fewer.entrySet().removeIf(each -> locates(each.getKey(), each.getValue(), names));
+      String without =
+          all.keySet().stream()
+              .filter(name -> !fewer.containsKey(name) && !name.equals("password"))
+              .map(name -> String.valueOf(all.get(name)))
+              .collect(Collectors.joining(", "));
+      Endpoint.Postgres other = without.isEmpty() ? null : usable(fewer, libpq, jdbc);
+      if (other != null) {
+        others.putIfAbsent(place(other), new OtherPlaces.Place(other, without));
+      }
     }
-    return pem;
+    others.remove(place(endpoint));
+    return endpoint.or(new ArrayList<>(others.values()));
   }
 
-  /**
-   * Combines hosts and ports. libpq has them in two lists, with one port for all hosts or one for
-   * each.
-   */
-  private String withPorts(String[] names) {
-    if (ports.isEmpty()) {
-      return String.join(",", names);
+  /** A flag replaces a variable. But {@code --skip-verify} doesn't weaken PGSSLMODE, as in kine. */
+  private static Setting flag(Setting inherited, Setting flag) {
+    return flag.value().equals("require") && inherited.value().startsWith("verify-")
+        ? inherited
+        : flag;
+  }
+
+  private static boolean locates(String name, Setting setting, Set<String> names) {
+    return setting.inherited()
+        && (name.equals("options") ? SCHEMA.matcher(setting.value()).find() : names.contains(name));
+  }
+
+  /** Returns null if the settings make no endpoint, which then has no store either. */
+  private Endpoint.@Nullable Postgres usable(
+      Map<String, Setting> settings, Libpq libpq, boolean jdbc) {
+    try {
+      return PostgresOptions.endpoint(settings, libpq, named, jdbc);
+    } catch (IllegalArgumentException e) {
+      return null;
     }
-    String[] each = ports.split(",", -1);
-    if (each.length != 1 && each.length != names.length) {
-      throw new IllegalArgumentException(
-          "the endpoint has " + names.length + " hosts and " + each.length + " ports");
-    }
-    return IntStream.range(0, names.length)
-        .mapToObj(i -> names[i] + ":" + each[each.length == 1 ? 0 : i])
-        .collect(Collectors.joining(","));
+  }
+
+  /** Everything of an endpoint that chooses its store. */
+  private static List<String> place(Endpoint.Postgres endpoint) {
+    return Stream.concat(
+            Stream.of(endpoint.hosts().replaceAll(":5432(?=,|$)", ""), endpoint.database()),
+            Stream.of("user", "currentSchema", "options", PostgresSockets.ADDRESSES)
+                .map(name -> endpoint.properties().getOrDefault(name, "")))
+        .toList();
   }
 }

@@ -9,9 +9,11 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,12 @@ import org.slf4j.LoggerFactory;
 final class MysqlSource extends ServerSource {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlSource.class);
 
+  private static final int WRONG_PASSWORD = 1045;
+
+  /** Errors of a SET that last: syntax, an unknown variable, its scope, rights, or its value. */
+  private static final Set<Integer> BAD_VARIABLE =
+      Set.of(1054, 1064, 1193, 1227, 1228, 1229, 1231, 1232, 1238, 1298, 1621, 1649);
+
   private final List<String> hosts;
   private final String database;
   private final Properties properties;
@@ -36,7 +44,7 @@ final class MysqlSource extends ServerSource {
   private final AtomicInteger served;
 
   /**
-   * @param hosts as in {@code h1:3306,h2}
+   * @param hosts as in {@code h1:3306,h2,/run/mysqld/mysqld.sock}
    * @param properties by the driver's names, and {@link PasswordFile#OPTION}
    */
   MysqlSource(String hosts, String database, Properties properties) {
@@ -94,9 +102,7 @@ final class MysqlSource extends ServerSource {
   private record Session(Connection connection, boolean takesWrites) {}
 
   private Session connect(String host) throws SQLException {
-    String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
-    String url = "jdbc:mariadb://" + host + "/" + name;
-    Connection connection = Objects.requireNonNull(new Driver().connect(url, withPassword()));
+    Connection connection = login(host);
     try {
       MysqlSettings settings = MysqlSettings.of(connection);
       settings.makeConsistent(connection);
@@ -107,19 +113,78 @@ final class MysqlSource extends ServerSource {
     }
   }
 
-  /** The driver's properties, with the current password of the file. */
-  private Properties withPassword() throws SQLException {
+  /**
+   * Retries a refused password of a file once. The file may have changed after it was read, or may
+   * end with spaces that aren't part of the password.
+   */
+  private Connection login(String host) throws SQLException {
+    String first = password();
+    try {
+      return login(host, first);
+    } catch (SQLException e) {
+      String now = MysqlErrors.code(e) == WRONG_PASSWORD ? password() : null;
+      String next = now != null && now.equals(first) ? now.stripTrailing() : now;
+      if (next == null || next.equals(first)) {
+        throw e;
+      }
+      return login(host, next);
+    }
+  }
+
+  /** The current password of the file; null if the endpoint names no file. */
+  private @Nullable String password() throws SQLException {
+    String file = properties.getProperty(PasswordFile.OPTION);
+    try {
+      return file == null ? null : new PasswordFile(Path.of(file)).read();
+    } catch (IOException e) {
+      throw new SQLException(e.getMessage(), e);
+    }
+  }
+
+  private Connection login(String host, @Nullable String password) throws SQLException {
     Properties all = new Properties();
     all.putAll(properties);
-    Object file = all.remove(PasswordFile.OPTION);
-    if (file != null) {
-      try {
-        all.put("password", new PasswordFile(Path.of(file.toString())).read());
-      } catch (IOException e) {
-        throw new SQLException(e.getMessage(), e);
-      }
+    if (password != null) {
+      all.put("password", password);
     }
-    return all;
+    boolean socket = host.startsWith("/");
+    if (socket) {
+      all.put("socketFactory", MysqlSockets.class.getName());
+      all.put(MysqlSockets.PATH, host);
+      // Nobody can replace the server's key on its way through a unix socket.
+      all.putIfAbsent("allowPublicKeyRetrieval", "true");
+    }
+    String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
+    String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;
+    try {
+      return Objects.requireNonNull(new Driver().connect(url, all));
+    } catch (SQLException e) {
+      throw explain(e);
+    }
+  }
+
+  /**
+   * Names the endpoint's option that the driver's message doesn't. The result has no cause, because
+   * the driver reports these refusals like an outage.
+   */
+  private SQLException explain(SQLException e) {
+    String message = String.valueOf(e.getMessage());
+    if (properties.containsKey("sessionVariables") && BAD_VARIABLE.contains(MysqlErrors.code(e))) {
+      return new SQLException(
+          "the server refuses a variable of the endpoint; correct or remove it: " + message);
+    }
+    if (message.contains("restrictedAuth")) {
+      return new SQLException(
+          message
+              + " (the endpoint's allowNativePasswords, allowCleartextPasswords or restrictedAuth"
+              + " forbids it)");
+    }
+    if (message.contains("ssl not enabled in the server")) {
+      return new SQLException(
+          "the server offers no TLS, which the endpoint's tls, sslmode or CA file, or a flag of kine"
+              + " demands; enable it on the server");
+    }
+    return e;
   }
 
   private void serves(int index) {
@@ -134,12 +199,15 @@ final class MysqlSource extends ServerSource {
     }
   }
 
-  /** Joins the messages of all hosts, with the first error code that a server answered. */
+  /**
+   * Joins the messages of all hosts, with the first error code that a server answered. A missing
+   * database comes first, because Rowan can create it.
+   */
   private static SQLException ofAll(List<SQLException> failures) {
     SQLException answer =
         failures.stream()
             .filter(failure -> MysqlErrors.code(failure) != 0)
-            .findFirst()
+            .min(Comparator.comparing(failure -> !new MysqlErrors().isDatabaseMissing(failure)))
             .orElse(failures.getFirst());
     String messages =
         failures.stream().map(SQLException::getMessage).collect(Collectors.joining("; "));

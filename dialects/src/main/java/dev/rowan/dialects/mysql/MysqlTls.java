@@ -17,6 +17,7 @@ import org.mariadb.jdbc.HostAddress;
 import org.mariadb.jdbc.export.ExceptionFactory;
 import org.mariadb.jdbc.export.SslMode;
 import org.mariadb.jdbc.plugin.TlsSocketPlugin;
+import org.mariadb.jdbc.plugin.tls.main.DefaultTlsSocketPlugin;
 
 /**
  * TLS with the PEM files that PostgreSQL's and MySQL's own programs use. The driver alone wants a
@@ -52,6 +53,12 @@ public final class MysqlTls implements TlsSocketPlugin {
     if (mode == SslMode.TRUST || mode == SslMode.ALLOW) {
       return new TrustManager[] {new TrustAll()};
     }
+    if (root == null
+        && (config.serverSslCert() != null
+            || config.trustStore() != null
+            || !config.fallbackToSystemTrustStore())) {
+      return new DefaultTlsSocketPlugin().getTrustManager(config, exceptions, host);
+    }
     try {
       return new TrustManager[] {PemFiles.issuers(root == null ? null : Path.of(root))};
     } catch (GeneralSecurityException | IOException e) {
@@ -65,7 +72,9 @@ public final class MysqlTls implements TlsSocketPlugin {
     String certificate = config.nonMappedOptions().getProperty(CERTIFICATE);
     String key = config.nonMappedOptions().getProperty(KEY);
     if (certificate == null || key == null) {
-      return null;
+      return config.keyStore() == null
+          ? null
+          : new DefaultTlsSocketPlugin().getKeyManager(config, exceptions);
     }
     try {
       return PemFiles.keyManagers(Path.of(certificate), Path.of(key));

@@ -62,10 +62,13 @@ final class PostgresHosts {
 
   /** If the name has no address, returns a place without one. The driver then reports the error. */
   private static List<Place> places(String host, Place last) {
-    int port = host.indexOf(':', host.indexOf(']') + 1);
+    PostgresHost parsed = PostgresHost.parse(host);
+    if (parsed.isSocket()) {
+      return List.of(new Place(host, null));
+    }
     try {
       List<Place> places = new ArrayList<>();
-      for (InetAddress each : InetAddress.getAllByName(port < 0 ? host : host.substring(0, port))) {
+      for (InetAddress each : InetAddress.getAllByName(parsed.name())) {
         places.add(new Place(host, each));
       }
       return firstly(last, places);
@@ -83,9 +86,13 @@ final class PostgresHosts {
     return ordered;
   }
 
-  /** Prefers a server's answer to an error that no server answered. */
+  /**
+   * Prefers a server's answer to an error that no server answered, and a missing database to both.
+   */
   private static SQLException telling(SQLException before, SQLException e) {
-    boolean answered = !PostgresErrors.state(before).startsWith("08");
+    boolean answered =
+        !PostgresErrors.state(before).startsWith("08")
+            && !new PostgresErrors().isDatabaseMissing(e);
     SQLException told = answered ? before : e;
     told.addSuppressed(answered ? e : before);
     return told;

@@ -1,13 +1,9 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.server.PasswordFile;
 import dev.rowan.dialects.server.ServerSource;
-import java.io.IOException;
 import java.net.InetAddress;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -16,10 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 import org.postgresql.util.PSQLException;
-import org.postgresql.util.PSQLState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,17 +21,15 @@ import org.slf4j.LoggerFactory;
 final class PostgresSource extends ServerSource {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresSource.class);
 
-  private static final Driver DRIVER = new Driver();
-
   /** The value of {@link PGProperty#TARGET_SERVER_TYPE} that this class implements itself. */
   private static final String PRIMARY = "primary";
 
-  private static final String WRONG_PASSWORD = "28P01";
+  /** The endpoint's option for the session's time zone. At the login, the driver sends Java's. */
+  private static final String TIME_ZONE = "timezone";
 
   private final PostgresHosts hosts;
-  private final String database;
-  private final Properties properties = new Properties();
-  private final @Nullable PasswordFile password;
+  private final PostgresLogin login;
+  private final @Nullable String timeZone;
   private final boolean takesWrites;
   private final Use use;
 
@@ -57,16 +49,16 @@ final class PostgresSource extends ServerSource {
   }
 
   /**
-   * @param properties the driver's, by its names, and the path of a {@link PasswordFile}
+   * @param properties the driver's, by its names, and Rowan's own
    */
   PostgresSource(PostgresHosts hosts, String database, Map<String, String> properties, Use use) {
     this.hosts = hosts;
-    this.database = database;
-    this.properties.putAll(properties);
     this.use = use;
-    String file = (String) this.properties.remove(PasswordFile.OPTION);
-    this.password = file == null ? null : new PasswordFile(Path.of(file));
-    this.takesWrites = this.properties.remove(PGProperty.TARGET_SERVER_TYPE.getName(), PRIMARY);
+    Properties all = new Properties();
+    all.putAll(properties);
+    this.timeZone = (String) all.remove(TIME_ZONE);
+    this.takesWrites = all.remove(PGProperty.TARGET_SERVER_TYPE.getName(), PRIMARY);
+    this.login = new PostgresLogin(database, all);
   }
 
   @Override
@@ -75,9 +67,12 @@ final class PostgresSource extends ServerSource {
   }
 
   private Connection connect(String host, @Nullable InetAddress address) throws SQLException {
-    Connection connection = login(host, address);
+    Connection connection = login.at(PostgresHost.parse(host), address);
     try (Statement statement = connection.createStatement()) {
       checkServes(statement, host);
+      if (timeZone != null) {
+        setTimeZone(connection, timeZone);
+      }
       for (String setting : use.settings()) {
         set(statement, setting);
       }
@@ -88,45 +83,13 @@ final class PostgresSource extends ServerSource {
     }
   }
 
-  /** Retries if the password changed between reading its file and the login. */
-  private Connection login(String host, @Nullable InetAddress address) throws SQLException {
-    String first = password();
-    try {
-      return login(host, address, first);
-    } catch (SQLException e) {
-      String now = password();
-      if (!PostgresErrors.state(e).equals(WRONG_PASSWORD) || now == null || now.equals(first)) {
-        throw e;
-      }
-      return login(host, address, now);
+  /** A pooler keeps this setting for each client. */
+  private static void setTimeZone(Connection connection, String zone) throws SQLException {
+    try (PreparedStatement statement =
+        connection.prepareStatement("SELECT set_config('TimeZone', ?, false)")) {
+      statement.setString(1, zone);
+      statement.execute();
     }
-  }
-
-  private @Nullable String password() throws SQLException {
-    try {
-      return password == null ? null : password.read();
-    } catch (IOException e) {
-      throw new SQLException(e.getMessage(), e);
-    }
-  }
-
-  private Connection login(String host, @Nullable InetAddress address, @Nullable String secret)
-      throws SQLException {
-    Properties all = new Properties();
-    all.putAll(properties);
-    if (secret != null) {
-      PGProperty.PASSWORD.set(all, secret);
-    }
-    if (address != null && !properties.containsKey(PGProperty.SOCKET_FACTORY.getName())) {
-      PGProperty.SOCKET_FACTORY.set(all, PostgresSockets.class.getName());
-      PGProperty.SOCKET_FACTORY_ARG.set(all, address.getHostAddress());
-    }
-    String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
-    Connection made = DRIVER.connect("jdbc:postgresql://" + host + "/" + name, all);
-    if (made == null) {
-      throw new PSQLException("the driver refuses the host's name", PSQLState.INVALID_NAME);
-    }
-    return made;
   }
 
   /** Queries the server itself. A pooler may still report the state of an earlier login. */

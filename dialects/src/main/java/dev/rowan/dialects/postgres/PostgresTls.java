@@ -3,12 +3,28 @@ package dev.rowan.dialects.postgres;
 import dev.rowan.pem.PemFiles;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertStore;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CRL;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
 import org.postgresql.jdbc.SslMode;
@@ -17,16 +33,27 @@ import org.postgresql.ssl.WrappedFactory;
 import org.postgresql.util.PSQLException;
 
 /**
- * TLS with client keys in every PEM format that libpq accepts, and with a client certificate
- * together with the system's authorities. pgjdbc alone reads one format. The driver finds this
- * class by its name, creates one for each connection, and checks the server's name itself.
+ * TLS with the settings of libpq that pgjdbc lacks: client keys in every PEM format, the system's
+ * authorities, revocation lists and versions of TLS. The driver finds this class by its name,
+ * creates one for each connection, and checks the server's name itself.
  */
 public final class PostgresTls extends WrappedFactory {
   /** The value of sslrootcert for the authorities that Java trusts. */
   public static final String SYSTEM = "system";
 
-  private static final Path LIBPQ_ROOT =
-      Path.of(System.getProperty("user.home"), ".postgresql", "root.crt");
+  /** The option for a file of revocation lists. */
+  public static final String CRL = "sslcrl";
+
+  /** The option for a folder of revocation lists, as {@code openssl rehash} names them. */
+  public static final String CRL_FOLDER = "sslcrldir";
+
+  /** The option that is 0 if the handshake must not contain the server's name. */
+  public static final String SNI = "sslsni";
+
+  /** The option for the permitted versions, as in {@code TLSv1.2,TLSv1.3}. */
+  public static final String VERSIONS = "sslversions";
+
+  private final Properties info;
 
   /** Thrown later: the driver hides exceptions of the constructor. */
   private final @Nullable IOException failure;
@@ -38,20 +65,18 @@ public final class PostgresTls extends WrappedFactory {
    * @throws PSQLException if the sslmode doesn't exist
    */
   public PostgresTls(Properties info) throws PSQLException {
+    this.info = info;
     IOException problem = null;
-    String root = PGProperty.SSL_ROOT_CERT.getOrDefault(info);
-    String certificate = PGProperty.SSL_CERT.getOrDefault(info);
-    String key = PGProperty.SSL_KEY.getOrDefault(info);
     try {
-      KeyManager[] shown =
-          certificate == null || key == null
-              ? null
-              : PemFiles.keyManagers(Path.of(certificate), Path.of(key));
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(shown, new TrustManager[] {trusted(SslMode.of(info), root)}, null);
+      TrustManager[] trusted =
+          SslMode.of(info).verifyCertificate()
+              ? trusted(info)
+              : new TrustManager[] {new NonValidatingTM()};
+      context.init(keyManagers(info), trusted, null);
       factory = context.getSocketFactory();
     } catch (GeneralSecurityException | IOException e) {
-      problem = new IOException("sslcert, sslkey or sslrootcert: " + e.getMessage(), e);
+      problem = new IOException("sslcert, sslkey, sslrootcert or sslcrl: " + e.getMessage(), e);
     }
     failure = problem;
   }
@@ -62,17 +87,72 @@ public final class PostgresTls extends WrappedFactory {
     if (failure != null) {
       throw failure;
     }
-    return super.createSocket(plain, host, port, autoClose);
+    SSLSocket socket = (SSLSocket) super.createSocket(plain, host, port, autoClose);
+    SSLParameters parameters = socket.getSSLParameters();
+    if ("0".equals(info.getProperty(SNI))) {
+      parameters.setServerNames(List.of());
+    }
+    String versions = info.getProperty(VERSIONS);
+    if (versions != null) {
+      parameters.setProtocols(versions.split(",", -1));
+    }
+    socket.setSSLParameters(parameters);
+    return socket;
   }
 
-  private static TrustManager trusted(SslMode mode, @Nullable String root)
+  /** Reads the client's certificate and key; null if the properties lack one of them. */
+  public static KeyManager @Nullable [] keyManagers(Properties info)
       throws IOException, GeneralSecurityException {
-    if (!mode.verifyCertificate()) {
-      return new NonValidatingTM();
+    String certificate = PGProperty.SSL_CERT.getOrDefault(info);
+    String key = PGProperty.SSL_KEY.getOrDefault(info);
+    return certificate == null || key == null
+        ? null
+        : EncryptedKey.keyManagers(
+            Path.of(certificate), Path.of(key), PGProperty.SSL_PASSWORD.getOrDefault(info));
+  }
+
+  private static TrustManager[] trusted(Properties info)
+      throws IOException, GeneralSecurityException {
+    String root = info.getProperty(PGProperty.SSL_ROOT_CERT.getName(), SYSTEM);
+    X509TrustManager issuers = PemFiles.issuers(root.equals(SYSTEM) ? null : Path.of(root));
+    if (info.getProperty(CRL) == null && info.getProperty(CRL_FOLDER) == null) {
+      return new TrustManager[] {issuers};
     }
-    if (root == null) {
-      return PemFiles.issuers(LIBPQ_ROOT);
+    // As in libpq, each authority of the chain then needs a current list.
+    var parameters =
+        new PKIXBuilderParameters(
+            Stream.of(issuers.getAcceptedIssuers())
+                .map(issuer -> new TrustAnchor(issuer, null))
+                .collect(Collectors.toSet()),
+            null);
+    parameters.setRevocationEnabled(true);
+    parameters.addCertStore(
+        CertStore.getInstance(
+            "Collection", new CollectionCertStoreParameters(revocationLists(info))));
+    var factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(new CertPathTrustManagerParameters(parameters));
+    return factory.getTrustManagers();
+  }
+
+  /** Reads the revocation lists that the properties name. */
+  public static List<X509CRL> revocationLists(Properties info)
+      throws IOException, GeneralSecurityException {
+    List<X509CRL> lists = new ArrayList<>();
+    String file = info.getProperty(CRL);
+    if (file != null) {
+      lists.addAll(PemFiles.revocationLists(Path.of(file)));
     }
-    return PemFiles.issuers(root.equals(SYSTEM) ? null : Path.of(root));
+    String folder = info.getProperty(CRL_FOLDER);
+    if (folder != null) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(Path.of(folder), "*.r[0-9]*")) {
+        for (Path each : files) {
+          lists.addAll(PemFiles.revocationLists(each));
+        }
+      }
+      if (lists.isEmpty()) {
+        throw new IOException(folder + " has no revocation list; run: openssl rehash " + folder);
+      }
+    }
+    return lists;
   }
 }

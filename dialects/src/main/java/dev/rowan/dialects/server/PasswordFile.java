@@ -1,11 +1,8 @@
 package dev.rowan.dialects.server;
 
+import dev.rowan.dialects.TextFile;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -20,39 +17,22 @@ public record PasswordFile(Path path) {
   private static final int BYTES_MAX = 64 << 10;
 
   /**
-   * Reads the current password, without a line break at its end.
+   * Reads the current password, without line breaks at its end.
    *
    * @throws IOException if there is no password; the message names the file and contains nothing of
    *     its content
    */
   public String read() throws IOException {
-    String text = decode(bytes());
-    String password = text.replaceFirst("\r?\n\\z", "");
+    String name = OPTION + "=" + path;
+    String password;
+    try {
+      password = TextFile.value(TextFile.decode(TextFile.bytes(path, name, BYTES_MAX)));
+    } catch (CharacterCodingException e) {
+      throw new IOException(name + " is not a text in UTF-8", e);
+    }
     if (password.isEmpty()) {
-      throw new IOException(OPTION + "=" + path + " is empty");
+      throw new IOException(name + " is empty");
     }
     return password;
-  }
-
-  private byte[] bytes() throws IOException {
-    byte[] bytes;
-    try (InputStream file = Files.newInputStream(path)) {
-      bytes = file.readNBytes(BYTES_MAX + 1);
-    } catch (IOException e) {
-      throw new IOException(
-          OPTION + "=" + path + " cannot be read: " + e.getClass().getSimpleName(), e);
-    }
-    if (bytes.length > BYTES_MAX) {
-      throw new IOException(OPTION + "=" + path + " is larger than " + BYTES_MAX + " bytes");
-    }
-    return bytes;
-  }
-
-  private String decode(byte[] bytes) throws IOException {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw new IOException(OPTION + "=" + path + " is not a text in UTF-8", e);
-    }
   }
 }

@@ -51,7 +51,9 @@ final class EndpointTest {
         "postgres://u:p@h:5433/db h:5433 db {user=u,password=p}",
         "postgresql://h/db h db {}",
         "postgres://h h rowan {}",
-        "postgres:///db localhost db {}",
+        "postgres://%2Frun%2Fpostgresql:5433/db /run/postgresql:5433 db {}",
+        "postgres://:5433/db?host=/cloudsql/p:r:i /cloudsql/p:r:i:5433 db {}",
+        "postgres:///?host=::1&database=db [::1] db {}",
         "jdbc:postgresql://h/db?user=u&prepareThreshold=0 h db {user=u,prepareThreshold=0}",
         "postgres://u:p%40%2F%3A+@h/db h db {user=u,password=p@/:+}",
         "postgres://u@h1,h2:5433/db h1,h2:5433 db {user=u,targetServerType=primary}",
@@ -95,6 +97,12 @@ final class EndpointTest {
         "mysql://u:p?a=b@h/db h db {user=u,password=p?a=b,sslMode=allow}",
         "mysql://u@tcp([::1]:3306)/ [::1]:3306 rowan {user=u,sslMode=allow}",
         "mysql://h/db?tls=skip-verify&timeout=5s h db {sslMode=trust,connectTimeout=5000}",
+        "mysql://u@unix(/run/m.sock)/db /run/m.sock db {user=u,sslMode=allow}",
+        "mysql://h/db?tls=1&timeout=1m30.5s&maxAllowedPacket=0&autocommit=true h db"
+            + " {sslMode=verify-full,connectTimeout=90500}",
+        "mysql://h/db?tls=preferred&compress=1&allowCleartextPasswords=true h db"
+            + " {sslMode=allow,useCompression=true}",
+        "mysql://h/db?serverSslCert=/ca h db {sslMode=verify-ca,serverSslCert=/ca}",
         "mysql://h/db?tls=true h db {sslMode=verify-full}",
         "mysql://h/db?ssl-mode=VERIFY_IDENTITY h db {sslMode=verify-full}",
         "mysql://h/db?sslmode=disable&allowPublicKeyRetrieval=true h db"
@@ -135,6 +143,7 @@ final class EndpointTest {
     "postgres://h/db, sslmode, require",
     "postgres://h/db?sslmode=prefer, sslmode, prefer",
     "mysql://h/db, sslMode, trust",
+    "mysql://h/db?tls=false, sslMode, trust",
     "mysql://u:p?@tcp(h)/db?tls=true, sslMode, verify-full"
   })
   void optionsCountWhereTheUrlHasNone(String endpoint, String property, String value) {
@@ -163,7 +172,10 @@ final class EndpointTest {
   @ParameterizedTest
   @CsvSource({
     "oracle://h/db, mysql://",
-    "mysql://u@unix(/run/mysqld.sock)/db, tcp(localhost",
+    "mysql://u@cloudsql(p:r:i)/db, tcp(localhost",
+    "mysql://h/db?ssl_verify=true, ssl_verify",
+    "mysql://h/db?tls=true&sslmode=disable, contradicts",
+    "mysql://h/db?ssl-ca=/dev/null&serverSslCert=/dev/null, serverSslCert",
     "mysql://h/db?nonsense=1, nonsense",
     "mysql://h/db?allowMultiQueries=false, allowMultiQueries",
     "mysql://h/db?sslmode=maybe, verify-full",
@@ -182,8 +194,9 @@ final class EndpointTest {
     "postgres://h/db?sslcrl=/x, sslcrl",
     "postgres://h/db?target_session_attrs=standby, primary",
     "postgres://h/db?client_encoding=LATIN1, UTF8",
-    "postgres://%2Frun%2Fpostgresql/db, Unix socket",
-    "postgres:///db?host=/run/postgresql, Unix socket",
+    "postgres:///db?host=@abstract, abstract",
+    "postgres://h/db?ssl_mode=require, ssl_mode",
+    "postgres://h/db?sslMode=require, sslMode",
     "postgres://u:100%@h/db, %25",
     "'postgres://h1,h2/db?port=1,2,3', ports",
     "postgres://h/db?port=http, not a number",
@@ -217,6 +230,7 @@ final class EndpointTest {
         "postgres://us3r:s3cret?s3cret@h/db",
         "postgres://us3r:s3cret?s3cret=s3cret@h/db",
         "postgres://us3r:5432/s3cret@h/db",
+        "postgres://us3r:5432?s3cret_a=s3cret@h/db",
         "postgres://us3r:s3cret%zz@h/db",
         "postgres://h/db?user=us3r&password=a&s3cret",
         "postgres://h/db?user=us3r&password=a&s3cret=1",

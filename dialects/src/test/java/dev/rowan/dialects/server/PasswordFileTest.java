@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +30,14 @@ final class PasswordFileTest {
     Files.writeString(path, content);
 
     assertThat(file.read()).isEqualTo(" s3cret/?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void byteOrderMarkNamesTheEncoding(Charset encoding) throws IOException {
+    Files.write(path, "\uFEFFs3crét\r\n\r\n".getBytes(encoding));
+
+    assertThat(file.read()).isEqualTo("s3crét");
   }
 
   @Test

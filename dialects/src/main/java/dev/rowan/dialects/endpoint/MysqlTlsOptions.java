@@ -1,0 +1,176 @@
+package dev.rowan.dialects.endpoint;
+
+import dev.rowan.dialects.mysql.MysqlTls;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The options that protect a connection to MySQL, in the spellings of PostgreSQL, of MySQL's own
+ * programs, of the Go driver and of MariaDB's Java driver.
+ */
+final class MysqlTlsOptions {
+  private static final String MODE = "sslMode";
+  private static final String DISABLE = "disable";
+  private static final String ALLOW = "allow";
+  private static final String TRUST = "trust";
+
+  /** The driver's ways to log in. */
+  private static final List<String> LOGINS =
+      List.of(
+          "caching_sha2_password",
+          "client_ed25519",
+          "parsec",
+          "auth_gssapi_client",
+          "mysql_native_password",
+          "mysql_clear_password",
+          "dialog");
+
+  private final Map<String, String> properties;
+  private final List<String> warnings;
+  private final List<String> logins = new ArrayList<>(LOGINS);
+  private @Nullable String flagsMode;
+  private @Nullable Setting mode;
+  private boolean fallback;
+
+  MysqlTlsOptions(Map<String, String> properties, List<String> warnings) {
+    this.properties = properties;
+    this.warnings = warnings;
+  }
+
+  /** Takes an option of kine's flags. */
+  void flag(String name, String value) {
+    if (name.equals("sslmode")) {
+      flagsMode = driversMode(Setting.ofUrl(name, value));
+      properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+    } else {
+      var _ = option(name, value);
+    }
+  }
+
+  /** Takes an option of the URL, and returns false if it concerns something else. */
+  boolean option(String name, String value) {
+    Setting setting = Setting.ofUrl(name, value);
+    switch (name) {
+      case "sslmode", "ssl-mode", "ssl_mode", "tls" -> {
+        mode(setting);
+        properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+      }
+      case MODE -> {
+        mode(setting);
+        // The driver's own plugin has no mode that means what MySQL's PREFERRED does.
+        if (value.toLowerCase(Locale.ROOT).startsWith("prefer")) {
+          properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+        }
+      }
+      case "sslrootcert", "ssl-ca", "ssl_ca" -> file(setting, MysqlTls.ROOT);
+      case "sslcert", "ssl-cert", "ssl_cert" -> file(setting, MysqlTls.CERTIFICATE);
+      case "sslkey", "ssl-key", "ssl_key" -> file(setting, MysqlTls.KEY);
+      case "allowFallbackToPlaintext" -> fallback = isOn(setting);
+      case "allowNativePasswords" -> permit(setting, List.of("mysql_native_password"));
+      case "allowCleartextPasswords" -> permit(setting, List.of("mysql_clear_password", "dialog"));
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Reads a switch of the Go driver. */
+  static boolean isOn(Setting setting) {
+    return switch (setting.value().toLowerCase(Locale.ROOT)) {
+      case "true", "1" -> true;
+      case "false", "0" -> false;
+      default -> throw setting.refused("is not supported; use true or false");
+    };
+  }
+
+  private void permit(Setting setting, List<String> plugins) {
+    if (!isOn(setting)) {
+      logins.removeAll(plugins);
+    }
+  }
+
+  private void mode(Setting next) {
+    if (isOptional(driversMode(next)) && mode != null && !isOptional(driversMode(mode))) {
+      throw next.refused("contradicts " + mode + ", which demands TLS; leave one out");
+    }
+    mode = next;
+  }
+
+  private static boolean isOptional(String mode) {
+    return mode.equals(DISABLE) || mode.equals(ALLOW);
+  }
+
+  private static String driversMode(Setting setting) {
+    return switch (setting.value().toLowerCase(Locale.ROOT).replace('_', '-')) {
+      case DISABLE, "disabled", "false", "0" -> DISABLE;
+      case "prefer", "preferred", ALLOW -> ALLOW;
+      case "require", "required", "skip-verify", TRUST -> TRUST;
+      case "verify-ca" -> "verify-ca";
+      case "verify-full", "verify-identity", "true", "1" -> "verify-full";
+      default ->
+          throw setting.refused(
+              "is not supported; use disable, prefer, require, verify-ca or verify-full");
+    };
+  }
+
+  private void file(Setting setting, String property) {
+    if (!Files.isReadable(Path.of(setting.value()))) {
+      throw setting.refused("is not a file that can be read");
+    }
+    properties.put(property, setting.value());
+    properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+  }
+
+  /** Checks the files, and sets the driver's properties. */
+  void apply() {
+    ClientKey.check(properties.get(MysqlTls.CERTIFICATE), properties.get(MysqlTls.KEY));
+    refuseBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "serverSslCert");
+    refuseBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "trustStore");
+    refuseBoth(MysqlTls.KEY, "sslkey or --key-file", "keyStore");
+    properties.put(MODE, resultingMode());
+    if (mode == null) {
+      properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+    }
+    if (logins.size() < LOGINS.size()) {
+      String own = properties.get("restrictedAuth");
+      logins.retainAll(own == null ? LOGINS : List.of(own.split(",", -1)));
+      properties.put("restrictedAuth", logins.isEmpty() ? "none" : String.join(",", logins));
+    }
+  }
+
+  private void refuseBoth(String property, String names, String drivers) {
+    if (properties.containsKey(property) && properties.containsKey(drivers)) {
+      throw new IllegalArgumentException(
+          "the endpoint's " + drivers + " contradicts " + names + "; leave one out");
+    }
+  }
+
+  private String resultingMode() {
+    boolean authority =
+        properties.containsKey(MysqlTls.ROOT)
+            || properties.containsKey("serverSslCert")
+            || properties.containsKey("trustStore");
+    String own = mode == null ? null : driversMode(mode);
+    // As in kine, a URL doesn't switch off the TLS that a flag demands.
+    String result = flagsMode != null && (own == null || isOptional(own)) ? flagsMode : own;
+    // Like MySQL's programs and libpq: if there is an authority, the certificate is checked.
+    if (authority && (result == null || result.equals(TRUST))) {
+      result = "verify-ca";
+    }
+    if (result == null || (fallback && result.equals(TRUST) && flagsMode == null)) {
+      return ALLOW;
+    }
+    if (authority && isOptional(result)) {
+      warnings.add(mode + " permits connections without TLS; to prevent them, use verify-full");
+    } else if (fallback && !isOptional(result)) {
+      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: TLS is demanded");
+    }
+    return result;
+  }
+}

@@ -1,0 +1,129 @@
+package dev.rowan.dialects.endpoint;
+
+import dev.rowan.dialects.postgres.PostgresHost;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The servers of a PostgreSQL endpoint, combined from libpq's lists host, hostaddr and port.
+ *
+ * @param addresses as in {@code h1=10.0.0.1}, for hosts whose address doesn't come from DNS
+ */
+record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
+  /** A host or an IPv6 address in brackets, with or without a port. */
+  static final Pattern HOST = Pattern.compile("(\\[[^]]*]|[^:\\[]*)(:[0-9]{1,5})?");
+
+  /** An IPv6 address without brackets, as libpq's lists have it. */
+  private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*");
+
+  /** Where PostgreSQL's packages and its own build put the unix socket. */
+  private static final List<String> SOCKET_FOLDERS = List.of("/var/run/postgresql", "/tmp");
+
+  /**
+   * @param socket whether the default socket may serve if no host is named and localhost fails
+   */
+  static PostgresLocation of(
+      @Nullable Setting host, @Nullable Setting address, @Nullable Setting port, boolean socket) {
+    List<String> addresses = list(address);
+    List<String> names = list(host).isEmpty() ? addresses : list(host);
+    if (address != null && !addresses.isEmpty() && addresses.size() != names.size()) {
+      throw address.refused("needs one address for each of the " + names.size() + " hosts");
+    }
+    List<String> ports = ports(port, Math.max(1, names.size()));
+    if (names.isEmpty()) {
+      return local(ports.getFirst(), socket);
+    }
+    List<PostgresHost> hosts = new ArrayList<>();
+    List<String> fixed = new ArrayList<>();
+    for (int i = 0; i < names.size(); i++) {
+      PostgresHost each = host(names.get(i), ports.get(ports.size() == 1 ? 0 : i));
+      hosts.add(each);
+      if (address != null && !addresses.isEmpty() && !addresses.get(i).isEmpty()) {
+        fixed.add(each + "=" + literal(address, addresses.get(i)));
+      }
+    }
+    return new PostgresLocation(hosts, fixed);
+  }
+
+  private static List<String> list(@Nullable Setting setting) {
+    return setting == null || setting.value().isEmpty()
+        ? List.of()
+        : List.of(setting.value().strip().split("\\s*,\\s*", -1));
+  }
+
+  /** One port for all hosts, or one for each. */
+  private static List<String> ports(@Nullable Setting port, int hosts) {
+    List<String> ports = list(port);
+    if (port == null || ports.isEmpty()) {
+      return List.of("");
+    }
+    if (!ports.stream().allMatch(each -> each.matches("[0-9]{0,5}"))) {
+      throw new IllegalArgumentException(port + " is not a number");
+    }
+    if (ports.size() != 1 && ports.size() != hosts) {
+      throw new IllegalArgumentException(
+          port + " has " + ports.size() + " ports for " + hosts + " hosts");
+    }
+    return ports;
+  }
+
+  /** libpq and kine use the unix socket where earlier releases used localhost, so both count. */
+  private static PostgresLocation local(String port, boolean socket) {
+    List<PostgresHost> hosts = new ArrayList<>(List.of(new PostgresHost("localhost", port)));
+    // Any user may put a socket into /tmp. As in kine, it counts only without the first folder.
+    SOCKET_FOLDERS.stream()
+        .filter(folder -> Files.exists(Path.of(folder)))
+        .limit(1)
+        .map(folder -> new PostgresHost(folder, port))
+        .filter(host -> socket && Files.exists(Path.of(host.socket())))
+        .forEach(hosts::add);
+    return new PostgresLocation(hosts, List.of());
+  }
+
+  private static PostgresHost host(String text, String port) {
+    PostgresHost host = PostgresHost.parse(IPV6.matcher(text).matches() ? "[" + text + "]" : text);
+    if (host.name().startsWith("@")) {
+      throw new IllegalArgumentException(
+          "the host is an abstract unix socket, which Java cannot use; name a socket's folder");
+    }
+    check(host);
+    return new PostgresHost(
+        host.name().isEmpty() ? "localhost" : host.name(),
+        host.port().isEmpty() ? port : host.port());
+  }
+
+  static void check(PostgresHost host) {
+    if (!host.isSocket() && !HOST.matcher(host.toString()).matches()) {
+      throw new IllegalArgumentException(
+          "the endpoint's port is not a number; " + PostgresUrl.ENCODE);
+    }
+  }
+
+  private static String literal(Setting setting, String address) {
+    try {
+      return InetAddress.ofLiteral(address).getHostAddress();
+    } catch (IllegalArgumentException e) {
+      throw setting.refused("is not an address in digits; name hosts in host or PGHOST");
+    }
+  }
+
+  boolean hasSocket() {
+    return hosts.stream().anyMatch(PostgresHost::isSocket);
+  }
+
+  boolean hasNetwork() {
+    return !hosts.stream().allMatch(PostgresHost::isSocket);
+  }
+
+  /** As in {@code h1:5432,h2}. */
+  @Override
+  public String toString() {
+    return hosts.stream().map(PostgresHost::toString).collect(Collectors.joining(","));
+  }
+}

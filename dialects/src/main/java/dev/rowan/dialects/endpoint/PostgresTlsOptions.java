@@ -1,0 +1,342 @@
+package dev.rowan.dialects.endpoint;
+
+import dev.rowan.dialects.postgres.PostgresTls;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Applies libpq's rules to the settings that protect a connection to PostgreSQL. */
+final class PostgresTlsOptions {
+  private static final String MODE = "sslmode";
+  private static final String ROOT = "sslrootcert";
+  private static final String CERTIFICATE = "sslcert";
+  private static final String KEY = "sslkey";
+  private static final String FACTORY = "sslfactory";
+  private static final String VERSION_MIN = "ssl_min_protocol_version";
+  private static final String VERSION_MAX = "ssl_max_protocol_version";
+
+  /** The parameters that only this class reads. */
+  static final Set<String> NAMES =
+      Set.of(
+          MODE,
+          ROOT,
+          CERTIFICATE,
+          KEY,
+          VERSION_MIN,
+          VERSION_MAX,
+          PostgresTls.CRL,
+          PostgresTls.CRL_FOLDER,
+          PostgresTls.SNI,
+          "sslcertmode",
+          "requiressl");
+
+  private static final String REQUIRE = "require";
+  private static final String VERIFY_CA = "verify-ca";
+  private static final String VERIFY_FULL = "verify-full";
+
+  /** libpq's values of sslmode, from the weakest. */
+  private static final List<String> MODES =
+      List.of("disable", "allow", "prefer", REQUIRE, VERIFY_CA, VERIFY_FULL);
+
+  /** libpq's versions. Java has switched the first two off. */
+  private static final List<String> VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
+
+  private final Map<String, Setting> settings;
+  private final Libpq libpq;
+  private final Map<String, String> properties;
+  private final List<String> warnings;
+
+  /** A factory that replaces the driver's, and so reads none of libpq's files. */
+  private final @Nullable Setting factory;
+
+  private final @Nullable Setting root;
+
+  /** The mode that applies, with the origin of the setting that demands it. */
+  private final @Nullable Setting mode;
+
+  /** A setting that only {@link PostgresTls} can apply. */
+  private @Nullable Setting special;
+
+  /**
+   * @param properties the driver's, which {@link #apply} completes
+   * @param jdbc whether the URL's scheme is pgjdbc's
+   */
+  PostgresTlsOptions(
+      Map<String, Setting> given,
+      Libpq libpq,
+      Map<String, String> properties,
+      List<String> warnings,
+      boolean jdbc) {
+    this.settings = new HashMap<>(given);
+    this.libpq = libpq;
+    this.properties = properties;
+    this.warnings = warnings;
+    Setting named = given(FACTORY);
+    this.factory = named == null || named.value().endsWith(".LibPQFactory") ? null : named;
+    this.root = file(ROOT, "root.crt");
+    this.mode = mode(jdbc);
+  }
+
+  /** Returns null for an empty value too. */
+  private @Nullable Setting given(String name) {
+    Setting setting = settings.get(name);
+    return setting == null || setting.value().isEmpty() ? null : setting;
+  }
+
+  private boolean is(String name, String value) {
+    Setting setting = settings.get(name);
+    return setting != null && setting.value().equalsIgnoreCase(value);
+  }
+
+  /** The file that a setting names, or else libpq's default if it exists. */
+  private @Nullable Setting file(String name, String fallback) {
+    if (settings.containsKey(name) || factory != null) {
+      return given(name);
+    }
+    String file = libpq.inHome(".postgresql/" + fallback);
+    return file == null ? null : new Setting(file, "the default " + name, true);
+  }
+
+  private @Nullable Setting mode(boolean jdbc) {
+    Setting mode = given(MODE);
+    if (mode != null) {
+      var _ = mode.oneOf(MODES);
+    }
+    boolean open = mode == null || mode.inherited();
+    if (open && (is("ssl", "true") || is("ssl", ""))) {
+      // pgjdbc verifies the server then. For libpq, it means require.
+      mode = atLeast(mode, jdbc || root != null || factory != null ? VERIFY_FULL : REQUIRE, "ssl");
+    }
+    if (is("requiressl", "1") && (mode == null || mode.value().equals("prefer") || open)) {
+      mode = atLeast(mode, REQUIRE, "requiressl");
+    }
+    if (root != null && root.value().equals(PostgresTls.SYSTEM)) {
+      if (mode != null && !mode.value().equals(VERIFY_FULL)) {
+        throw mode.refused("is too weak for " + root + "=system; leave it out, or say verify-full");
+      }
+      return atLeast(mode, VERIFY_FULL, ROOT);
+    }
+    if (is("sslnegotiation", "direct")) {
+      if (mode != null && rank(mode) < MODES.indexOf("prefer")) {
+        throw mode.refused("is too weak for sslnegotiation=direct; use require or verify-full");
+      }
+      mode = atLeast(mode, REQUIRE, "sslnegotiation");
+    }
+    // If there is an authority, libpq checks the certificate.
+    return root != null && mode != null && mode.value().equals(REQUIRE)
+        ? new Setting(VERIFY_CA, mode.origin(), mode.inherited())
+        : mode;
+  }
+
+  private Setting atLeast(@Nullable Setting mode, String least, String cause) {
+    return mode != null && rank(mode) >= MODES.indexOf(least)
+        ? mode
+        : new Setting(least, String.valueOf(settings.get(cause)), true);
+  }
+
+  private static int rank(@Nullable Setting mode) {
+    return MODES.indexOf(mode == null ? "prefer" : mode.value());
+  }
+
+  /** Whether a connection over TCP needs TLS. */
+  boolean isRequired() {
+    return rank(mode) >= MODES.indexOf(REQUIRE);
+  }
+
+  private boolean verifies() {
+    return rank(mode) >= MODES.indexOf(VERIFY_CA);
+  }
+
+  /** Checks the settings and their files, and sets the driver's properties. */
+  void apply(PostgresLocation location) {
+    checkLogin();
+    if (mode != null) {
+      properties.put(MODE, mode.value());
+    }
+    if (isRequired() && location.hasSocket()) {
+      warnings.add(mode + " applies only to TCP: PostgreSQL offers no TLS on a unix socket");
+    }
+    if (!location.hasNetwork()) {
+      return;
+    }
+    revocationLists();
+    authorities();
+    if (rank(mode) > 0) {
+      handshake();
+      chooseFactory();
+    }
+  }
+
+  private void checkLogin() {
+    choose("channel_binding", "channelBinding", List.of("disable", "prefer", REQUIRE));
+    choose("sslnegotiation", "sslNegotiation", List.of("postgres", "direct"));
+    choose("gssencmode", "gssEncMode", List.of("disable", "allow", "prefer", REQUIRE));
+    Setting gss = given("gssencmode");
+    if (gss != null && is("gssencmode", REQUIRE) && is("sslnegotiation", "direct")) {
+      throw gss.refused("contradicts sslnegotiation=direct; leave one out");
+    }
+    if (gss != null && gss.inherited() && is("gssencmode", "prefer")) {
+      // That is libpq's default, which uses GSSAPI only with a ticket. pgjdbc would always try.
+      properties.remove("gssEncMode");
+    }
+    properties.remove("requireAuth", "");
+    Setting shown = given("sslcertmode");
+    if (shown != null && shown.oneOf(List.of("disable", "allow", REQUIRE)).equals(REQUIRE)) {
+      throw shown.refused(
+          "is not supported; use allow, and clientcert=verify-full in the server's pg_hba.conf");
+    }
+  }
+
+  /** The driver takes some values that it doesn't know for its default. */
+  private void choose(String name, String property, List<String> values) {
+    Setting setting = given(name);
+    properties.remove(property);
+    if (setting != null) {
+      String lower = setting.value().toLowerCase(Locale.ROOT);
+      properties.put(property, values.contains(lower) ? lower : setting.oneOf(values));
+    }
+  }
+
+  private void authorities() {
+    if (factory != null && factory.value().endsWith(".NonValidatingFactory")) {
+      Setting demanded = given(MODE);
+      if (demanded != null && demanded.value().startsWith("verify-")) {
+        throw demanded.refused(
+            "contradicts " + factory + ", which verifies nothing; leave one out");
+      }
+    }
+    if (root == null) {
+      return;
+    }
+    if (root.value().equals(PostgresTls.SYSTEM)) {
+      special = root;
+    } else if ((verifies() || !root.inherited()) && !isReadable(Path.of(root.value()))) {
+      throw root.refused("is not a file that can be read");
+    }
+    if (verifies() && factory != null) {
+      throw new IllegalArgumentException(
+          "the endpoint's sslfactory contradicts " + root + "; leave one out");
+    }
+    if (!verifies() && settings.containsKey(ROOT)) {
+      warnings.add(root + " has no effect: to verify the server, set sslmode=verify-full");
+    }
+    properties.put(ROOT, root.value());
+  }
+
+  private static boolean isReadable(Path file) {
+    return Files.isReadable(file) && !Files.isDirectory(file);
+  }
+
+  private void revocationLists() {
+    Setting folder = given(PostgresTls.CRL_FOLDER);
+    Setting file =
+        verifies() && folder == null ? file(PostgresTls.CRL, "root.crl") : given(PostgresTls.CRL);
+    revocationList(PostgresTls.CRL, file);
+    revocationList(PostgresTls.CRL_FOLDER, folder);
+  }
+
+  private void revocationList(String name, @Nullable Setting setting) {
+    if (setting == null) {
+      return;
+    }
+    if (!verifies()) {
+      throw setting.refused(
+          "needs sslmode=verify-full or verify-ca; set it, or leave the list out");
+    }
+    special = setting;
+    properties.put(name, setting.value());
+    try {
+      var _ = PostgresTls.revocationLists(asProperties());
+    } catch (IOException | GeneralSecurityException e) {
+      throw setting.refused("cannot be used: " + e.getMessage());
+    }
+  }
+
+  private void handshake() {
+    Setting name = given(PostgresTls.SNI);
+    if (name != null && name.oneOf(List.of("0", "1")).equals("0")) {
+      special = name;
+      properties.put(PostgresTls.SNI, "0");
+    }
+    Setting min = given(VERSION_MIN);
+    Setting max = given(VERSION_MAX);
+    int first = Math.max(2, min == null ? 0 : version(min));
+    int last = max == null ? VERSIONS.size() - 1 : version(max);
+    if (max != null && last < first) {
+      throw max.refused("is too old; use " + VERSIONS.get(first) + " or newer");
+    }
+    if (first == last) {
+      special = first > 2 ? min : max;
+      properties.put(PostgresTls.VERSIONS, VERSIONS.get(first));
+    }
+  }
+
+  private static int version(Setting setting) {
+    return VERSIONS.indexOf(
+        VERSIONS.stream()
+            .filter(setting.value()::equalsIgnoreCase)
+            .findFirst()
+            .orElseGet(() -> setting.oneOf(VERSIONS)));
+  }
+
+  /**
+   * Rowan reads keys in PEM files. The driver reads its own forms, and knows no special setting.
+   */
+  private void chooseFactory() {
+    boolean driversKey = false;
+    if (is("sslcertmode", "disable")) {
+      special = settings.get("sslcertmode");
+    } else {
+      driversKey = clientKey();
+    }
+    // Without a file of authorities, kine trusts the system's.
+    if (special == null && (root != null || !verifies() || factory != null || driversKey)) {
+      return;
+    }
+    if (factory != null) {
+      throw new IllegalArgumentException(
+          "the endpoint's sslfactory contradicts " + special + "; leave one out");
+    }
+    ClientKey.checkBoth(properties.get(CERTIFICATE), properties.get(KEY));
+    try {
+      var _ = PostgresTls.keyManagers(asProperties());
+    } catch (IOException | GeneralSecurityException e) {
+      throw ClientKey.refused(e);
+    }
+    properties.put(FACTORY, PostgresTls.class.getName());
+  }
+
+  /** Sets the client's files, and returns whether the key has one of the driver's forms. */
+  private boolean clientKey() {
+    Setting certificate = file(CERTIFICATE, "postgresql.crt");
+    Setting key = file(KEY, "postgresql.key");
+    boolean pair = certificate != null && key != null;
+    // One default file without the other doesn't count.
+    if (certificate != null && (pair || settings.containsKey(CERTIFICATE))) {
+      properties.put(CERTIFICATE, certificate.value());
+    }
+    if (key == null || !(pair || settings.containsKey(KEY))) {
+      return false;
+    }
+    properties.put(KEY, key.value());
+    if (!ClientKey.isPem(key.value())) {
+      return true;
+    }
+    special = key;
+    return false;
+  }
+
+  private Properties asProperties() {
+    Properties all = new Properties();
+    all.putAll(properties);
+    return all;
+  }
+}

@@ -1,0 +1,90 @@
+package dev.rowan.dialects.endpoint;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Settings of a PostgreSQL server for Rowan's sessions. The login sends them in {@code options},
+ * and the server refuses those that it doesn't know. Settings that may lose data are left out.
+ */
+final class PostgresVariables {
+  /**
+   * A setting's name has an underscore or a dot, with few exceptions. Other names are mistyped
+   * parameters. So are those that begin like a parameter for encryption, which no session can set.
+   */
+  private static final Pattern NAME =
+      Pattern.compile(
+          "(?i)(?!ssl|tls|gss|require|channel|oauth)[a-z][a-z0-9]*[_.][\\w.]+"
+              + "|datestyle|intervalstyle|geqo|jit|role|xmlbinary|xmloption");
+
+  /** An argument in {@code options}. A backslash escapes a space. */
+  private static final Pattern ARGUMENT = Pattern.compile("(?s)(?:\\\\.|\\S)++");
+
+  private static final Pattern ASSIGNMENT = Pattern.compile("(?s)(?:-c|--)?([^=]+)=(.*)");
+
+  private static final Set<String> OFF = Set.of("off", "false", "no", "0");
+
+  /** Settings of which only some values keep acknowledged writes, and report damage. */
+  private static final Map<String, Set<String>> SAFE =
+      Map.of(
+          "synchronous_commit", Set.of("on", "true", "yes", "1", "remote_apply"),
+          "zero_damaged_pages", OFF,
+          "ignore_checksum_failure", OFF);
+
+  private final List<String> warnings;
+  private final List<String> options = new ArrayList<>();
+  private final List<String> parameters = new ArrayList<>();
+
+  PostgresVariables(List<String> warnings) {
+    this.warnings = warnings;
+  }
+
+  static boolean isName(String name) {
+    return NAME.matcher(name).matches();
+  }
+
+  /** Adds a parameter such as {@code statement_timeout=5s}. */
+  void add(String name, Setting setting) {
+    if (isSafe(name, setting.value(), setting.origin())) {
+      parameters.add("-c " + name + "=" + setting.value().replaceAll("[\\\\\\s]", "\\\\$0"));
+    }
+  }
+
+  /** Adds arguments such as {@code -c statement_timeout=5s --lock-timeout=1s}. */
+  void options(Setting setting) {
+    for (String argument :
+        ARGUMENT.matcher(setting.value()).results().map(MatchResult::group).toList()) {
+      Matcher parts = ASSIGNMENT.matcher(argument.replace("\\", ""));
+      if (!parts.matches()
+          || isSafe(parts.group(1), parts.group(2), parts.group(1) + " in " + setting)) {
+        options.add(argument);
+      } else if (!options.isEmpty() && options.getLast().equals("-c")) {
+        options.removeLast();
+      }
+    }
+  }
+
+  private boolean isSafe(String name, String value, String origin) {
+    Set<String> safe = SAFE.get(name.toLowerCase(Locale.ROOT).replace('-', '_'));
+    if (safe == null || safe.contains(value.toLowerCase(Locale.ROOT))) {
+      return true;
+    }
+    warnings.add(origin + " has no effect: with " + value + ", acknowledged writes could be lost");
+    return false;
+  }
+
+  /** As at the server, a parameter replaces the same setting in {@code options}. */
+  void addTo(Map<String, String> properties) {
+    List<String> all = new ArrayList<>(options);
+    all.addAll(parameters);
+    if (!all.isEmpty()) {
+      properties.put("options", String.join(" ", all));
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package dev.rowan.dialects.postgres;
+
+import dev.rowan.dialects.server.PasswordFile;
+import dev.rowan.dialects.server.UnixSocket;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.PSQLState;
+
+/** Logs in at one address of a PostgreSQL server, with the current password. Any thread. */
+final class PostgresLogin {
+  private static final Driver DRIVER = new Driver();
+
+  private static final String WRONG_PASSWORD = "28P01";
+
+  /** The driver's own refusal, for example of a server without TLS. */
+  private static final String REJECTED = "08004";
+
+  private final String database;
+  private final Properties properties;
+
+  /**
+   * @param value null if the endpoint has the password, or needs none
+   * @param missing why a {@link PassFile} has no password; it matters only if the server needs one
+   */
+  private record Password(@Nullable String value, String missing) {}
+
+  PostgresLogin(String database, Properties properties) {
+    this.database = database;
+    this.properties = properties;
+  }
+
+  /**
+   * Retries a refused password of a file once. The file may have changed after it was read, or its
+   * line may end with spaces that aren't part of the password.
+   */
+  Connection at(PostgresHost host, @Nullable InetAddress address) throws SQLException {
+    Password first = password(host);
+    try {
+      return connect(host, address, first.value());
+    } catch (SQLException e) {
+      String now = PostgresErrors.state(e).equals(WRONG_PASSWORD) ? password(host).value() : null;
+      String next = now != null && now.equals(first.value()) ? now.stripTrailing() : now;
+      if (next == null || next.isEmpty() || next.equals(first.value())) {
+        throw explain(e, host, first.missing());
+      }
+      return connect(host, address, next);
+    }
+  }
+
+  private Password password(PostgresHost host) throws SQLException {
+    String single = properties.getProperty(PasswordFile.OPTION);
+    String table = properties.getProperty(PassFile.OPTION);
+    try {
+      if (single != null) {
+        return new Password(new PasswordFile(Path.of(single)).read(), "");
+      }
+      if (table == null) {
+        return new Password(null, "");
+      }
+      String user = properties.getProperty("user", System.getProperty("user.name"));
+      return new Password(new PassFile(Path.of(table)).password(host, database, user), "");
+    } catch (IOException e) {
+      if (single != null) {
+        throw new SQLException(e.getMessage(), e);
+      }
+      // Without a password, the driver would read a file of its own choice.
+      return new Password("", String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Connection connect(
+      PostgresHost host, @Nullable InetAddress address, @Nullable String password)
+      throws SQLException {
+    Properties all = new Properties();
+    all.putAll(properties);
+    if (password != null) {
+      PGProperty.PASSWORD.set(all, password);
+    }
+    String target = target(host, address);
+    if (target != null && !properties.containsKey(PGProperty.SOCKET_FACTORY.getName())) {
+      PGProperty.SOCKET_FACTORY.set(all, PostgresSockets.class.getName());
+      PGProperty.SOCKET_FACTORY_ARG.set(all, target);
+    }
+    if (host.isSocket()) {
+      // PostgreSQL offers no encryption on a unix socket.
+      PGProperty.SSL_MODE.set(all, "disable");
+    }
+    String server = host.isSocket() ? "localhost:" + host.portOrDefault() : host.toString();
+    String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
+    Connection made = DRIVER.connect("jdbc:postgresql://" + server + "/" + name, all);
+    if (made == null) {
+      throw new PSQLException("the driver refuses the host's name", PSQLState.INVALID_NAME);
+    }
+    return made;
+  }
+
+  /** The argument of {@link PostgresSockets}; null if the host has no address. */
+  private @Nullable String target(PostgresHost host, @Nullable InetAddress address) {
+    if (host.isSocket()) {
+      return host.socket();
+    }
+    for (String fixed : properties.getProperty(PostgresSockets.ADDRESSES, "").split(",", -1)) {
+      if (fixed.startsWith(host + "=")) {
+        return fixed.substring(fixed.lastIndexOf('=') + 1);
+      }
+    }
+    return address == null ? null : address.getHostAddress();
+  }
+
+  /** Adds the setting or the file that the driver's message doesn't name. */
+  private SQLException explain(SQLException e, PostgresHost host, String missingPassword) {
+    if (e.getCause() instanceof UnixSocket.WrongPeer peer) {
+      // Without the cause, which would look like an outage.
+      return new SQLException(peer.getMessage(), REJECTED);
+    }
+    if (host.isSocket() && e.getCause() instanceof IOException failure) {
+      return new SQLException(failure.getMessage(), e.getSQLState(), e);
+    }
+    String hint = PostgresErrors.state(e).equals(REJECTED) ? hint(e, missingPassword) : "";
+    return hint.isEmpty() ? e : new SQLException(e.getMessage() + " (" + hint + ")", REJECTED, e);
+  }
+
+  private String hint(SQLException e, String missingPassword) {
+    String message = String.valueOf(e.getMessage());
+    if (message.contains("does not support SSL")) {
+      return "sslmode=%s of the endpoint, of kine's flags or of PGSSLMODE needs TLS: enable it on the server"
+          .formatted(PGProperty.SSL_MODE.getOrDefault(properties));
+    }
+    if (message.contains("requireAuth")) {
+      return "require_auth or PGREQUIREAUTH is %s: change the method in the server's pg_hba.conf"
+          .formatted(PGProperty.REQUIRE_AUTH.getOrDefault(properties));
+    }
+    if (message.contains("hannel binding") || message.contains("hannel Binding")) {
+      return "channel_binding or PGCHANNELBINDING is require: the server needs TLS and scram-sha-256";
+    }
+    if (message.contains("GSS Enc")) {
+      return "gssencmode or PGGSSENCMODE is require: enable GSSAPI on the server";
+    }
+    return message.contains("password") ? missingPassword : "";
+  }
+}
