@@ -243,15 +243,30 @@ public final class Predecessor {
         || own.equals(kines)) {
       return endpoint;
     }
-    if (!own.isFilled()) {
+    boolean moved = own.isElsewhere() || kines.isElsewhere();
+    if (!isFilled(own, moved)) {
       return kines;
     }
-    if (kines.isFilled()) {
+    if (isFilled(kines, moved)) {
       throw new StartException(
           "%s and %s both have a store: add the name of the right database to the endpoint"
               .formatted(own, kines));
     }
     return own;
+  }
+
+  /**
+   * @param moved whether a store was found without libpq's variables, which may then lead nowhere
+   */
+  private static boolean isFilled(Endpoint.Server server, boolean moved) throws LogException {
+    try {
+      return server.isFilled();
+    } catch (LogException e) {
+      if (moved) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /**

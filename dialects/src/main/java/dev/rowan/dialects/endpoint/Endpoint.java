@@ -177,6 +177,15 @@ public sealed interface Endpoint {
       return this;
     }
 
+    /** Whether a store is known to be in one of the {@link OtherPlaces}. */
+    default boolean isElsewhere() {
+      try {
+        return !store().equals(this);
+      } catch (LogException e) {
+        return false;
+      }
+    }
+
     /** Whether there is a store that was written to. Creates nothing. */
     default boolean isFilled() throws LogException {
       return store().server().isFilled();

@@ -163,14 +163,25 @@ final class MysqlTlsOptions {
     if (authority && (result == null || result.equals(TRUST))) {
       result = "verify-ca";
     }
-    if (result == null || (fallback && result.equals(TRUST) && flagsMode == null)) {
+    if (result == null) {
       return ALLOW;
     }
     if (authority && isOptional(result)) {
-      warnings.add(mode + " permits connections without TLS; to prevent them, use verify-full");
-    } else if (fallback && !isOptional(result)) {
-      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: TLS is demanded");
+      warnings.add(mode + " verifies nothing and permits plain text; use verify-full");
     }
-    return result;
+    return fallback && !isOptional(result) ? withFallback(result, authority) : result;
+  }
+
+  /** The Go driver's mode that checks a server with TLS as usual, and accepts one without. */
+  private String withFallback(String result, boolean authority) {
+    if (flagsMode != null || authority || result.equals("verify-ca")) {
+      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: TLS is demanded");
+      return result;
+    }
+    if (!result.equals(TRUST)) {
+      properties.put(MysqlTls.VERIFY, "true");
+    }
+    properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
+    return ALLOW;
   }
 }

@@ -165,11 +165,13 @@ final class MysqlSource extends ServerSource {
 
   /**
    * Names the endpoint's option that the driver's message doesn't. The result has no cause, because
-   * the driver reports these refusals like an outage.
+   * these refusals are no outage.
    */
   private SQLException explain(SQLException e) {
     String message = String.valueOf(e.getMessage());
-    if (properties.containsKey("sessionVariables") && BAD_VARIABLE.contains(MysqlErrors.code(e))) {
+    if (properties.containsKey("sessionVariables")
+        && e.getCause() instanceof SQLException cause
+        && BAD_VARIABLE.contains(cause.getErrorCode())) {
       return new SQLException(
           "the server refuses a variable of the endpoint; correct or remove it: " + message);
     }

@@ -39,6 +39,9 @@ public final class MysqlTls implements TlsSocketPlugin {
   /** Option for a file with the client's key. */
   public static final String KEY = "rowanKey";
 
+  /** Option that makes the mode {@code allow} verify a server that offers TLS. */
+  public static final String VERIFY = "rowanVerify";
+
   @Override
   public String type() {
     return TYPE;
@@ -50,7 +53,8 @@ public final class MysqlTls implements TlsSocketPlugin {
       throws SQLException {
     SslMode mode = config.sslMode();
     String root = config.nonMappedOptions().getProperty(ROOT);
-    if (mode == SslMode.TRUST || mode == SslMode.ALLOW) {
+    if (mode == SslMode.TRUST
+        || (mode == SslMode.ALLOW && !config.nonMappedOptions().containsKey(VERIFY))) {
       return new TrustManager[] {new TrustAll()};
     }
     if (root == null

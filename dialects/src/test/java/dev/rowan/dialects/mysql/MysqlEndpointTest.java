@@ -92,8 +92,10 @@ final class MysqlEndpointTest {
   @ParameterizedTest
   @CsvSource({
     "time_zoon=1, time_zoon",
+    "time_zone=nowhere, refuses a variable",
     "allowNativePasswords=false, allowNativePasswords",
     "tls=true, certif",
+    "tls=true&allowFallbackToPlaintext=true, certif",
     "ssl-ca=CA, certif",
     "serverSslCert=CA, certif",
     "sslMode=REQUIRED&ssl-ca=CA, certif",

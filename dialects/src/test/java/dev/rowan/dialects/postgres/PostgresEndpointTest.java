@@ -184,6 +184,7 @@ final class PostgresEndpointTest {
     assertThat(position(parse(SERVER, Map.of("PGOPTIONS", "-c search_path=k3s")))).isEqualTo(7);
     assertThat(position(parse(url, Map.of("PGHOST", folder.toString())))).isEqualTo(7);
     assertThat(position(parse(url, Map.of("PGHOST", socketFolder())))).isEqualTo(7);
+    assertThat(parse(url, Map.of("PGHOST", folder.toString())).isElsewhere()).isTrue();
     assertThat(parse(SERVER + other, Map.of()).isFilled()).isFalse();
 
     fill(parse(SERVER + other, Map.of()), "public");
