@@ -193,7 +193,7 @@ public sealed interface Endpoint {
 
     /** Refuses if another program has a name that a store with a history needs. Creates nothing. */
     default void checkNamesWithHistory() throws LogException {
-      server().checkNamesWithHistory();
+      store().server().checkNamesWithHistory();
     }
 
     @Override
