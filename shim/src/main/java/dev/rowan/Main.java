@@ -7,6 +7,7 @@ import dev.rowan.config.UsageException;
 import dev.rowan.etcd.StartException;
 import dev.rowan.etcd.Version;
 import dev.rowan.inspect.Inspector;
+import dev.rowan.inspect.StandardOutput;
 import dev.rowan.logging.Logging;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.snapshot.Export;
@@ -83,7 +84,10 @@ public final class Main {
     try {
       if (request instanceof Invocation.Inspect inspect) {
         Inspector.run(
-            inspect.inspection(), text -> print(text, out), note -> err.println("rowan: " + note));
+            inspect.inspection(),
+            text -> print(text, out),
+            StandardOutput.isRedirected(),
+            note -> err.println("rowan: " + note));
       } else {
         print(done(request, progress), out);
       }

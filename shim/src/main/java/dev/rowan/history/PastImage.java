@@ -51,7 +51,11 @@ public final class PastImage {
     PastStore past = PastStore.of(log);
     KeyIndex index = new KeyIndex();
     long revision = past.revision(at);
-    PastStore.PageVisitor loading = (page, _) -> page.forEach(found -> load(found, index));
+    PastStore.PageVisitor loading =
+        (page, _) -> {
+          page.forEach(found -> load(found, index));
+          return page.size();
+        };
     KeysWanted left = KeysWanted.all(KeyRange.all());
     while (left != null) {
       left = past.page(left, revision, loading);

@@ -16,6 +16,7 @@ import dev.rowan.kubernetes.RelatedNames;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,9 @@ public final class PastManifests {
   /** Bytes of an object without its value, about. */
   private static final long DEPENDENT_BYTES = 1 << 10;
 
+  /** Bytes of heap that a name in a set takes, without its characters. */
+  private static final long NAME_BYTES = 80;
+
   /** Reads the newest revision, whichever it is at that page. */
   private static final long NOW = Long.MAX_VALUE;
 
@@ -69,12 +73,15 @@ public final class PastManifests {
   private final Set<ByteString> seen = new HashSet<>();
 
   /** Names of objects that may exist and belong to the collected ones. */
-  private final Set<ByteString> related = new HashSet<>();
+  private final Set<String> related = new HashSet<>();
 
   private final List<Dependent> dependents = new ArrayList<>();
 
   private @Nullable Step next = this::first;
   private int takenKib;
+
+  /** Bytes of {@link #dependents} and {@link #related}. */
+  private long notedBytes;
 
   /** An object that its controller may make again, without its value. */
   private record Dependent(PastPage.Found row, KubernetesObject object) {}
@@ -119,6 +126,11 @@ public final class PastManifests {
   /** The documents, in the order to apply them, once all pages are read. */
   public Stream<String> documents() {
     return manifests.documents();
+  }
+
+  /** The same documents as one file. */
+  public ManifestFile file() {
+    return new ManifestFile(documents().iterator(), store.decoding(), this::takeMemory);
   }
 
   /** Gives the memory back. The documents must not be read any more. */
@@ -178,11 +190,11 @@ public final class PastManifests {
     int page = Math.min(rows.size(), PastStore.ROWS_MAX);
     return () -> {
       try {
-        readObjects(rows.subList(0, page), this::keep);
+        int taken = readObjects(rows.subList(0, page), manifests::add);
+        return orphans(rows.subList(taken, rows.size()));
       } catch (PastRows.GoneException e) {
         throw EtcdError.COMPACTED.exception();
       }
-      return orphans(rows.subList(page, rows.size()));
     };
   }
 
@@ -193,11 +205,11 @@ public final class PastManifests {
       name--;
     }
     ByteString whole = UnsafeByteOperations.unsafeWrap(key);
-    return related.contains(whole.substring(name)) && readable.test(whole);
+    return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
-  /** Adds the objects of a page. Of a key that comes twice, the first counts. */
-  private void add(List<PastPage.Found> page, KeyIndexView now)
+  /** Adds objects of a page. Of a key that comes twice, the first counts. */
+  private int add(List<PastPage.Found> page, KeyIndexView now)
       throws LogException, PastRows.GoneException {
     Map<ByteString, PastPage.Found> unseen = new LinkedHashMap<>();
     for (PastPage.Found found : page) {
@@ -205,8 +217,10 @@ public final class PastManifests {
         unseen.putIfAbsent(found.key(), found);
       }
     }
-    read(List.copyOf(unseen.values()), this::add);
-    seen.addAll(unseen.keySet());
+    List<PastPage.Found> rows = List.copyOf(unseen.values());
+    int taken = read(rows, this::add);
+    rows.subList(0, taken).forEach(row -> seen.add(row.key()));
+    return taken == rows.size() ? page.size() : page.indexOf(rows.get(taken));
   }
 
   private static boolean exists(ByteString key, KeyIndexView now) {
@@ -216,54 +230,67 @@ public final class PastManifests {
 
   private void add(LogRow row) {
     seen.add(row.key()); // the page is read again if a later row has gone
-    KubernetesObject object = KubernetesObject.of(row.value());
+    KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {
-      manifests.skip(row.value());
+      manifests.skip(row.key(), row.value());
       return;
     }
-    RelatedNames.of(object).forEach(name -> related.add(ByteString.copyFromUtf8(name)));
+    for (String name : RelatedNames.of(object)) {
+      notedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
+    }
     if (Manifests.hasMaker(object)) {
       manifests.expect(object);
       dependents.add(new Dependent(PastPage.Found.put(BareRow.of(row)), object.withoutValue()));
-      takeMemory();
+      notedBytes += DEPENDENT_BYTES;
     } else {
-      keep(object);
+      manifests.add(object);
     }
   }
 
-  private void keep(KubernetesObject object) {
-    manifests.add(object);
-    takeMemory();
-  }
-
-  private void takeMemory() {
-    long allBytes = manifests.bytes() + DEPENDENT_BYTES * dependents.size();
+  /** Takes the memory for the objects and for their text, and gives back what is left over. */
+  private void takeMemory(long textBytes) {
+    long allBytes = manifests.bytes() + notedBytes;
     if (allBytes > BYTES_MAX) {
       throw PastRefusal.tooMuch(
           "these objects have more than "
               + (BYTES_MAX >> 20)
               + " MiB: ask for fewer, by their prefix, their namespace or both");
     }
-    int moreKib = (int) (allBytes >> 10) - takenKib;
+    int moreKib = (int) ((allBytes + textBytes) >> 10) - takenKib;
     if (moreKib > 0 && !memory.tryAcquire(moreKib)) {
       throw PastRefusal.tooMuch(
           "there is no memory for more manifests now: try again later, or ask for fewer objects");
     }
-    takenKib += Math.max(0, moreKib);
+    memory.release(Math.max(0, -moreKib));
+    takenKib += moreKib;
   }
 
-  private void readObjects(List<PastPage.Found> page, Consumer<KubernetesObject> target)
+  private int readObjects(List<PastPage.Found> page, Consumer<KubernetesObject> target)
       throws LogException, PastRows.GoneException {
-    read(page, row -> Optional.ofNullable(KubernetesObject.of(row.value())).ifPresent(target));
+    return read(
+        page,
+        row -> Optional.ofNullable(KubernetesObject.of(row.key(), row.value())).ifPresent(target));
   }
 
-  private void read(List<PastPage.Found> page, Consumer<LogRow> target)
+  /** Passes on the rows that there is time for, and at least one. Returns their number. */
+  private int read(List<PastPage.Found> page, Consumer<LogRow> target)
       throws LogException, PastRows.GoneException {
-    int from = 0;
-    while (from < page.size()) {
-      List<PastPage.Found> part = RowForms.fitting(page, from);
-      store.rows().whole(PastPage.contentIds(part)).forEach(target);
-      from += part.size();
+    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+    int taken = 0;
+    while (taken < page.size()) {
+      List<PastPage.Found> part = RowForms.fitting(page, taken);
+      Iterator<LogRow> values = store.rows().whole(PastPage.contentIds(part)).iterator();
+      for (PastPage.Found found : part) {
+        if (found.content() != null) {
+          store.decoding().run(() -> target.accept(values.next()));
+          takeMemory(0);
+        }
+        taken++;
+        if (time.over()) {
+          return taken;
+        }
+      }
     }
+    return taken;
   }
 }

@@ -58,6 +58,7 @@ public final class PastStore {
   private final StateReader states;
   private final ChangeReader changes;
   private final RowForms forms;
+  private final Decoding decoding = new Decoding();
   private final Semaphore manifestMemory = PastManifests.memory();
 
   /**
@@ -83,7 +84,7 @@ public final class PastStore {
     this.moments = new Moments(log, config);
     this.states = new StateReader(log, rows);
     this.changes = new ChangeReader(log, rows);
-    this.forms = new RowForms(rows);
+    this.forms = new RowForms(rows, decoding);
   }
 
   /** Opens the past of a store, and reads its keys. Servers may use it meanwhile. */
@@ -112,6 +113,10 @@ public final class PastStore {
 
   PastRows rows() {
     return rows;
+  }
+
+  Decoding decoding() {
+    return decoding;
   }
 
   /** The revision that a moment means. */
@@ -287,7 +292,8 @@ public final class PastStore {
 
   /** Takes a page, which may come again if one of its rows has gone. */
   interface PageVisitor {
-    void take(List<PastPage.Found> page, KeyIndexView now)
+    /** Returns how many rows it has taken: at least one, if there are any. The rest come again. */
+    int take(List<PastPage.Found> page, KeyIndexView now)
         throws LogException, PastRows.GoneException;
   }
 
@@ -296,8 +302,8 @@ public final class PastStore {
       throws LogException {
     return attempt(
             view -> {
-              PastPage page = states.read(view, revision, wanted, ROWS_MAX, SEARCH_MAX);
-              visitor.take(page.rows(), view);
+              PastPage found = states.read(view, revision, wanted, ROWS_MAX, SEARCH_MAX);
+              PastPage page = found.first(visitor.take(found.rows(), view));
               requireKept(revision, wanted, page, view);
               return Optional.ofNullable(page.last());
             })
@@ -319,8 +325,8 @@ public final class PastStore {
       throws LogException {
     ChangeReader.Query query = new ChangeReader.Query(wanted, RowId.last(since), beforeId, true);
     return attempt(view -> {
-      PastPage page = changes.read(view, query, ROWS_MAX, SEARCH_MAX);
-      visitor.take(page.rows(), view);
+      PastPage found = changes.read(view, query, ROWS_MAX, SEARCH_MAX);
+      PastPage page = found.first(visitor.take(found.rows(), view));
       requireAllSince(since, wanted, view);
       History.Place last = page.last();
       return last == null ? 0 : last.id();

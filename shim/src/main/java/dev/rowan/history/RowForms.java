@@ -19,9 +19,11 @@ final class RowForms {
   static final int BYTES_MAX = 2 << 20;
 
   private final PastRows rows;
+  private final Decoding decoding;
 
-  RowForms(PastRows rows) {
+  RowForms(PastRows rows, Decoding decoding) {
     this.rows = rows;
+    this.decoding = decoding;
   }
 
   /** How a request wants its values. */
@@ -30,12 +32,13 @@ final class RowForms {
   /**
    * Makes the rows of an answer, without times.
    *
-   * @return fewer rows than were found if they have many bytes, but at least one
+   * @return fewer rows than were found if they have many bytes or take long, but at least one
    */
   List<HistoryRow.Builder> of(List<PastPage.Found> found, Form form)
       throws LogException, PastRows.GoneException {
     List<HistoryRow.Builder> made = new ArrayList<>(found.size());
     long bytes = 0;
+    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
     while (made.size() < found.size()) {
       List<PastPage.Found> part = form.form == ValueForm.NONE ? found : fitting(found, made.size());
       List<@Nullable LogRow> values = values(part, form);
@@ -43,13 +46,16 @@ final class RowForms {
         HistoryRow.Builder row = bare(part.get(i));
         LogRow value = values.get(i);
         if (value != null) {
-          ValueText.put(value.value(), form, row);
+          decoding.run(() -> ValueText.put(value.value(), form, row));
         }
         bytes += row.build().getSerializedSize();
         if (bytes > BYTES_MAX && !made.isEmpty()) {
           return made;
         }
         made.add(row);
+        if (bytes > BYTES_MAX || (value != null && time.over())) {
+          return made;
+        }
       }
     }
     return made;

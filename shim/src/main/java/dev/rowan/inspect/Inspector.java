@@ -21,10 +21,13 @@ public final class Inspector {
    * Prints what is asked.
    *
    * @param out receives the output in parts
+   * @param redirected whether the output goes to a file or a program. A single value then keeps its
+   *     control characters
    * @param notes receives what a user has to know of manifests, also if these go to another program
    * @throws SnapshotException if the store can't be read, or nothing is found; the message says why
    */
-  public static void run(Inspection asked, Consumer<String> out, Consumer<String> notes)
+  public static void run(
+      Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws SnapshotException {
     boolean deleted = asked.question() instanceof Inspection.Question.Deleted;
     List<KeyNames.Keys> searched = new ArrayList<>();
@@ -35,7 +38,7 @@ public final class Inspector {
         try {
           PastPages pages = new PastPages(source, known, keys).known(notes);
           known = pages.asked();
-          if (print(pages, out, notes)) {
+          if (print(pages, out, redirected, notes)) {
             return;
           }
           searched.add(keys);
@@ -51,11 +54,12 @@ public final class Inspector {
   }
 
   /** Prints what is found of these keys. Returns false if that is nothing. */
-  private static boolean print(PastPages pages, Consumer<String> out, Consumer<String> notes)
+  private static boolean print(
+      PastPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws SnapshotException {
     return pages.asked().output() == Inspection.Output.MANIFEST
         ? printManifests(pages, out, notes)
-        : printRows(pages, out);
+        : printRows(pages, out, redirected);
   }
 
   /** Prints manifests, and notes their comments: what is left out or hidden. */
@@ -68,14 +72,16 @@ public final class Inspector {
       out.accept(yaml);
       yaml.lines()
           .filter(line -> line.startsWith(COMMENT))
-          .forEach(line -> comments.merge(line.substring(COMMENT.length()), 1, Integer::sum));
+          .map(line -> VisibleText.of(line.substring(COMMENT.length())))
+          .forEach(text -> comments.merge(text, 1, Integer::sum));
     });
     comments.forEach((text, times) -> notes.accept(times == 1 ? text : times + " times: " + text));
     return found[0];
   }
 
-  private static boolean printRows(PastPages pages, Consumer<String> out) throws SnapshotException {
-    Printing printing = new Printing(pages, out);
+  private static boolean printRows(PastPages pages, Consumer<String> out, boolean redirected)
+      throws SnapshotException {
+    Printing printing = new Printing(pages, out, redirected);
     pages.forEach(printing.form(), printing);
     return printing.end();
   }
@@ -84,11 +90,13 @@ public final class Inspector {
   private static final class Printing implements Consumer<HistoryRow> {
     private final PastPages pages;
     private final Consumer<String> out;
+    private final boolean redirected;
     private @Nullable RowPrinter printer;
 
-    Printing(PastPages pages, Consumer<String> out) {
+    Printing(PastPages pages, Consumer<String> out, boolean redirected) {
       this.pages = pages;
       this.out = out;
+      this.redirected = redirected;
     }
 
     @Override
@@ -114,7 +122,8 @@ public final class Inspector {
 
     private RowPrinter begin() {
       boolean state = pages.asked().question() instanceof Inspection.Question.State;
-      RowPrinter documents = new RowPrinter.Documents(out, !(state && pages.keys().single()));
+      boolean alone = state && pages.keys().single();
+      RowPrinter documents = new RowPrinter.Documents(out, !alone, alone && redirected);
       return switch (pages.asked().output()) {
         case JSON -> new RowPrinter.JsonLines(out);
         case MANIFEST -> throw new IllegalStateException("manifests have no rows");

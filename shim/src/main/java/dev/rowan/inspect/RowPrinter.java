@@ -3,12 +3,15 @@ package dev.rowan.inspect;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dev.rowan.kubernetes.ControlCharacters;
+import dev.rowan.kubernetes.LimitException;
+import dev.rowan.kubernetes.Trees;
+import dev.rowan.kubernetes.Undecoded;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import java.time.Instant;
-import java.util.Map;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Prints rows one after the other. */
@@ -55,11 +58,18 @@ interface RowPrinter {
   final class Documents implements RowPrinter {
     private final Consumer<String> out;
     private final boolean named;
+    private final boolean exact;
     private boolean begun;
 
-    Documents(Consumer<String> out, boolean named) {
+    /**
+     * Prepares the output.
+     *
+     * @param exact whether values keep their control characters
+     */
+    Documents(Consumer<String> out, boolean named, boolean exact) {
       this.out = out;
       this.named = named;
+      this.exact = exact;
     }
 
     @Override
@@ -77,7 +87,8 @@ interface RowPrinter {
                     time(row),
                     row.getDeleted() ? ", deleted" : ""));
       }
-      out.accept(row.getText().endsWith("\n") ? row.getText() : row.getText() + "\n");
+      String text = exact ? row.getText() : VisibleText.lines(row.getText());
+      out.accept(text.endsWith("\n") ? text : text + "\n");
     }
   }
 
@@ -85,9 +96,6 @@ interface RowPrinter {
   record JsonLines(Consumer<String> out) implements RowPrinter {
     private static final Gson GSON =
         new GsonBuilder().disableHtmlEscaping().serializeNulls().create();
-
-    /** Control characters that Gson doesn't escape. Some terminals obey them. */
-    private static final Pattern CONTROL = Pattern.compile("[\\x7f-\\x9f]");
 
     @Override
     public void print(HistoryRow row) {
@@ -103,18 +111,25 @@ interface RowPrinter {
       line.addProperty("version", kv.getVersion());
       line.addProperty("lease", kv.getLease());
       line.addProperty("bytes", row.getValueBytes());
-      line.add("value", GSON.toJsonTree(value(row.getText())));
-      out.accept(
-          CONTROL
-                  .matcher(GSON.toJson(line))
-                  .replaceAll(found -> "\\\\u%04x".formatted((int) found.group().charAt(0)))
-              + "\n");
+      addValue(row.getText(), line);
+      // Gson escapes only some of the control characters.
+      out.accept(ControlCharacters.replace(GSON.toJson(line), "\\u%04x"::formatted) + "\n");
     }
 
     /** An object of Kubernetes as such, everything else as text. */
-    private static Object value(String text) {
-      Object tree = text.startsWith("apiVersion:") ? ValueChanges.tree(text) : null;
-      return tree instanceof Map ? tree : text;
+    private static void addValue(String text, JsonObject line) {
+      JsonObject tree = null;
+      String undecoded = "";
+      try {
+        tree = text.startsWith("apiVersion:") ? Trees.of(text) : null;
+        undecoded = tree == null ? "" : Undecoded.comments(text);
+      } catch (LimitException e) {
+        undecoded = "# The value is text, because " + e.getMessage() + ".\n";
+      }
+      line.add("value", tree == null ? new JsonPrimitive(text) : tree);
+      if (!undecoded.isEmpty()) {
+        line.addProperty("undecoded", undecoded);
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.inspect;
 
+import dev.rowan.kubernetes.ControlCharacters;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,11 +21,17 @@ final class VisibleText {
         .replaceAll(found -> Matcher.quoteReplacement(escape(found.group().codePointAt(0))));
   }
 
+  /** The text with its lines and tabs, and with escapes for other control characters. */
+  static String lines(String text) {
+    return ControlCharacters.replace(
+        text, c -> c == '\n' || c == '\t' ? Character.toString(c) : escape(c));
+  }
+
   private static String escape(int character) {
     return switch (character) {
       case '\n' -> "\\n";
       case '\t' -> "\\t";
-      default -> "\\u{%x}".formatted(character);
+      default -> "\\u{" + Integer.toHexString(character) + "}";
     };
   }
 }

@@ -19,11 +19,25 @@ final class GoText {
 
   private static final BigDecimal INTEGER_MAX = new BigDecimal("18446744073709551615");
   private static final int INTEGER_DIGITS_MAX = 20;
+  private static final int LONG_DIGITS = 18;
 
   private static final DateTimeFormatter MICROSECONDS =
       new DateTimeFormatterBuilder().appendInstant(6).toFormatter();
 
   private GoText() {}
+
+  /** Whether a number of JSON is an integer that surely fits into a long. */
+  static boolean isShortInteger(String json) {
+    if (json.length() > LONG_DIGITS) {
+      return false;
+    }
+    for (int i = json.startsWith("-") ? 1 : 0; i < json.length(); i++) {
+      if (json.charAt(i) < '0' || json.charAt(i) > '9') {
+        return false;
+      }
+    }
+    return true;
+  }
 
   /** A time, from its seconds since 1970 in field 1. */
   static JsonElement time(long @Nullable [] fields) {
@@ -68,6 +82,9 @@ final class GoText {
 
   /** A number of JSON as YAML: integers in full, others such as 1.5 and 1.5e+06. */
   static String number(String json) {
+    if (isShortInteger(json)) {
+      return Long.toString(Long.parseLong(json));
+    }
     double value = Double.parseDouble(json);
     if (value == 0 || Double.isInfinite(value)) {
       return value == 0 ? "0" : json;

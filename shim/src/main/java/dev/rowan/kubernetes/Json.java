@@ -1,64 +1,141 @@
 package dev.rowan.kubernetes;
 
-import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import com.google.gson.stream.MalformedJsonException;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
-/** Trees of JSON. */
+/** Trees of JSON. Reading throws a {@link LimitException} beyond a limit. */
 final class Json {
-  private static final Gson GSON = new Gson();
-  private static final Set<String> HEAD = Set.of("apiVersion", "kind", "metadata");
+  /** Levels that are skipped on the way to an object's name. Kubernetes accepts no more. */
+  private static final int SKIPPED_DEPTH_MAX = 10_000;
+
+  private static final Set<String> TYPE = Set.of("apiVersion", "kind");
+  private static final Set<String> IDENTITY = Set.of("name", "namespace", "uid", "ownerReferences");
 
   private Json() {}
 
-  /** The text's value, or null if it isn't JSON. */
-  static @Nullable JsonElement parse(String text) {
-    try (JsonReader reader = new JsonReader(new StringReader(text))) {
-      reader.setStrictness(Strictness.STRICT);
-      JsonElement value = GSON.getAdapter(JsonElement.class).read(reader);
-      return reader.peek() == JsonToken.END_DOCUMENT ? value : null;
-    } catch (IOException | JsonParseException | IllegalStateException | NumberFormatException e) {
-      return null;
+  /**
+   * Reads a value.
+   *
+   * @throws IOException if it isn't JSON
+   */
+  static JsonElement parse(ByteString json, Budget budget) throws IOException {
+    try (JsonReader reader = reader(json)) {
+      JsonElement value = value(reader, budget);
+      requireEnd(reader);
+      return value;
+    }
+  }
+
+  private static JsonReader reader(ByteString json) {
+    JsonReader reader =
+        new JsonReader(new InputStreamReader(json.newInput(), StandardCharsets.UTF_8));
+    reader.setStrictness(Strictness.STRICT);
+    reader.setNestingLimit(SKIPPED_DEPTH_MAX);
+    return reader;
+  }
+
+  private static void requireEnd(JsonReader reader) throws IOException {
+    if (reader.peek() != JsonToken.END_DOCUMENT) {
+      throw new IOException("something follows the value");
+    }
+  }
+
+  private static JsonElement value(JsonReader reader, Budget budget) throws IOException {
+    return switch (reader.peek()) {
+      case BEGIN_OBJECT -> readObject(reader, budget);
+      case BEGIN_ARRAY -> readArray(reader, budget);
+      case STRING -> budget.text(reader.nextString());
+      case NUMBER -> budget.number(reader.nextString());
+      case BOOLEAN -> budget.bool(reader.nextBoolean());
+      case NULL -> {
+        reader.nextNull();
+        budget.place();
+        yield JsonNull.INSTANCE;
+      }
+      case NAME, END_OBJECT, END_ARRAY, END_DOCUMENT -> throw new IOException("a value is missing");
+    };
+  }
+
+  private static JsonObject readObject(JsonReader reader, Budget budget) throws IOException {
+    JsonObject object = budget.object();
+    budget.enter();
+    try {
+      reader.beginObject();
+      while (reader.hasNext()) {
+        object.add(budget.field(reader.nextName()), value(reader, budget));
+      }
+      reader.endObject();
+      return object;
+    } finally {
+      budget.leave();
+    }
+  }
+
+  private static JsonArray readArray(JsonReader reader, Budget budget) throws IOException {
+    JsonArray array = budget.array();
+    budget.enter();
+    try {
+      reader.beginArray();
+      while (reader.hasNext()) {
+        array.add(value(reader, budget));
+      }
+      reader.endArray();
+      return array;
+    } finally {
+      budget.leave();
     }
   }
 
   /**
-   * The apiVersion, kind and metadata of an object, without a tree of the others, or null if the
-   * value isn't a JSON object.
+   * Reads what identifies an object, without a tree of its other fields.
+   *
+   * @param json begins with a brace
+   * @param head receives the fields; after a failure, it has those that came before
+   * @throws IOException if the value isn't JSON
    */
-  static @Nullable JsonObject head(ByteString value) {
-    JsonObject head = new JsonObject();
-    try (JsonReader reader =
-        new JsonReader(new InputStreamReader(value.newInput(), StandardCharsets.UTF_8))) {
-      reader.setStrictness(Strictness.STRICT);
-      reader.beginObject();
-      while (reader.hasNext()) {
-        String name = reader.nextName();
-        if (HEAD.contains(name)) {
-          head.add(name, GSON.getAdapter(JsonElement.class).read(reader));
-        } else {
-          reader.skipValue();
-        }
+  static void readHead(ByteString json, JsonObject head) throws IOException {
+    try (JsonReader reader = reader(json)) {
+      readFields(reader, TYPE, head, new Budget());
+      requireEnd(reader);
+    } catch (MalformedJsonException e) {
+      if (String.valueOf(e.getMessage()).startsWith("Nesting limit")) {
+        throw Budget.tooDeep(Budget.DEPTH_MAX);
       }
-      reader.endObject();
-      return reader.peek() == JsonToken.END_DOCUMENT ? head : null;
-    } catch (IOException | JsonParseException | IllegalStateException | NumberFormatException e) {
-      return null;
+      throw e;
     }
+  }
+
+  private static void readFields(JsonReader reader, Set<String> names, JsonObject to, Budget budget)
+      throws IOException {
+    reader.beginObject();
+    while (reader.hasNext()) {
+      String name = reader.nextName();
+      if (names.contains(name)) {
+        to.add(name, value(reader, budget));
+      } else if (names.equals(TYPE)
+          && name.equals("metadata")
+          && reader.peek() == JsonToken.BEGIN_OBJECT) {
+        JsonObject metadata = new JsonObject();
+        to.add(name, metadata);
+        readFields(reader, IDENTITY, metadata, budget);
+      } else {
+        reader.skipValue();
+      }
+    }
+    reader.endObject();
   }
 
   /** The object at a path of names, or an empty one if there is none. */

@@ -9,6 +9,9 @@ import java.util.Comparator;
 enum KeyOrder implements Comparator<String> {
   INSTANCE;
 
+  /** Digits that count. One key with a million digits would slow down every comparison. */
+  private static final int DIGITS_MAX = 32;
+
   @Override
   public int compare(String a, String b) {
     for (int i = 0; i < a.length() && i < b.length(); i++) {
@@ -48,7 +51,8 @@ enum KeyOrder implements Comparator<String> {
 
   private static int endOfNumber(String text, int from) {
     int end = from;
-    while (end < text.length() && Character.isDigit(text.charAt(end))) {
+    while (end < Math.min(text.length(), from + DIGITS_MAX)
+        && Character.isDigit(text.charAt(end))) {
       end++;
     }
     return end;

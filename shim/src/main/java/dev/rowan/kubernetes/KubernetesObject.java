@@ -11,12 +11,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object as kube-apiserver stores it: in protobuf, in JSON (custom resources), or encrypted. It
- * holds the value and decodes it whenever it is printed. Immutable.
+ * An object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in YAML, or
+ * encrypted. It holds the value and decodes it whenever it is printed, within a {@link Budget}.
+ * Immutable.
  */
 public final class KubernetesObject {
   /** Before a message of the type runtime.Unknown, which contains the object's own. */
-  private static final ByteString PROTOBUF = ByteString.copyFrom(new byte[] {'k', '8', 's', 0});
+  static final ByteString PROTOBUF = ByteString.copyFrom(new byte[] {'k', '8', 's', 0});
 
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
 
@@ -25,36 +26,60 @@ public final class KubernetesObject {
 
   private static final int PROVIDER_BYTES_MAX = 300;
 
+  private enum Format {
+    PROTOBUF,
+    JSON,
+    YAML,
+    ENCRYPTED
+  }
+
   private final String apiVersion;
   private final String kind;
   private final Metadata metadata;
-  private final @Nullable String encryption;
+  private final Format format;
 
-  /** The object's message or JSON, or what is encrypted. */
+  /** The object's message or text, or what is encrypted. */
   private final ByteString content;
+
+  /** Empty if it isn't known. */
+  private final ByteString key;
 
   private KubernetesObject(
       String apiVersion,
       String kind,
       Metadata metadata,
-      @Nullable String encryption,
-      ByteString content) {
-    this.apiVersion = apiVersion;
-    this.kind = kind;
+      Format format,
+      ByteString content,
+      ByteString key) {
+    this.apiVersion = Metadata.cut(apiVersion);
+    this.kind = Metadata.cut(kind);
     this.metadata = metadata;
-    this.encryption = encryption;
+    this.format = format;
     this.content = content;
+    this.key = key;
   }
 
-  /** The object in a value of the store, or null if kube-apiserver didn't write the value. */
+  /** The object in a value whose key isn't known, or null. */
   public static @Nullable KubernetesObject of(ByteString value) {
+    return of(ByteString.EMPTY, value);
+  }
+
+  /** The object in a value of the store, or null if Rowan finds none. */
+  public static @Nullable KubernetesObject of(ByteString key, ByteString value) {
     if (value.startsWith(ENCRYPTED)) {
-      return new KubernetesObject("", "", Metadata.NONE, provider(value), value);
+      return new KubernetesObject("", "", Metadata.NONE, Format.ENCRYPTED, value, key);
     }
     if (value.startsWith(PROTOBUF)) {
-      return ofProtobuf(value.substring(PROTOBUF.size()));
+      return ofProtobuf(key, value.substring(PROTOBUF.size()));
     }
-    return !value.isEmpty() && value.byteAt(0) == '{' ? ofJson(value) : null;
+    if (isJson(value)) {
+      return ofText(key, value, Format.JSON);
+    }
+    return Lookalikes.namesVersion(value) ? ofText(key, value, Format.YAML) : null;
+  }
+
+  private static boolean isJson(ByteString value) {
+    return !value.isEmpty() && value.byteAt(0) == '{';
   }
 
   private static String provider(ByteString value) {
@@ -64,7 +89,7 @@ public final class KubernetesObject {
     return matcher.lookingAt() ? matcher.group() : "an unknown provider";
   }
 
-  private static @Nullable KubernetesObject ofProtobuf(ByteString unknown) {
+  private static @Nullable KubernetesObject ofProtobuf(ByteString key, ByteString unknown) {
     String[] type = {"", ""};
     ByteString content = ByteString.EMPTY;
     try {
@@ -79,9 +104,16 @@ public final class KubernetesObject {
     } catch (IOException e) {
       return null;
     }
-    return type[1].isEmpty()
-        ? null
-        : new KubernetesObject(type[0], type[1], Metadata.ofProtobuf(content), null, content);
+    if (type[1].isEmpty()) {
+      return null;
+    }
+    Format format = isJson(content) ? Format.JSON : Format.PROTOBUF;
+    KubernetesObject inner = format == Format.JSON ? ofText(key, content, format) : null;
+    if (inner != null && inner.isSecret()) {
+      return inner;
+    }
+    return new KubernetesObject(
+        type[0], type[1], Metadata.ofProtobuf(content), format, content, key);
   }
 
   private static String[] typeMeta(CodedInputStream input) throws IOException {
@@ -97,17 +129,29 @@ public final class KubernetesObject {
     return type;
   }
 
-  private static @Nullable KubernetesObject ofJson(ByteString value) {
-    JsonObject head = Json.head(value);
-    if (head == null) {
-      return null;
+  /** A text beyond a limit is an object if its kind came first. So is a damaged Secret. */
+  private static @Nullable KubernetesObject ofText(ByteString key, ByteString text, Format format) {
+    JsonObject head = new JsonObject();
+    boolean damaged = false;
+    try {
+      if (format == Format.JSON) {
+        Json.readHead(text, head);
+      } else {
+        YamlReader.read(text, head);
+      }
+    } catch (IOException e) {
+      damaged = true;
+    } catch (LimitException e) {
+      // Printing meets the limit again, and names it.
     }
     String apiVersion = ServedVersion.of(Json.text(head, "apiVersion"));
     String kind = Json.text(head, "kind");
-    return apiVersion.isEmpty() || kind.isEmpty()
-        ? null
-        : new KubernetesObject(
-            apiVersion, kind, Metadata.of(Json.object(head, "metadata")), null, value);
+    if (apiVersion.isEmpty() || kind.isEmpty()) {
+      return null;
+    }
+    Metadata metadata = Metadata.of(Json.object(head, "metadata"));
+    KubernetesObject object = new KubernetesObject(apiVersion, kind, metadata, format, text, key);
+    return damaged && !object.is("", "Secret") ? null : object;
   }
 
   /** Such as apps/v1; empty if the object is encrypted. */
@@ -137,24 +181,46 @@ public final class KubernetesObject {
 
   /** The provider and key that the object is encrypted with, such as aescbc:v1:key1, or null. */
   public @Nullable String encryption() {
-    return encryption;
+    return format == Format.ENCRYPTED ? provider(content) : null;
+  }
+
+  /** Whether its values are hidden unless a user asks for them. */
+  public boolean isSecret() {
+    return format != Format.ENCRYPTED && (is("", "Secret") || Lookalikes.isAtSecretKey(key, this));
+  }
+
+  /** Whether the value is YAML already, which people can read as it is. */
+  public boolean isYaml() {
+    return format == Format.YAML;
   }
 
   /**
    * The object as kubectl prints it, but without its resourceVersion, which isn't in the value: it
-   * is the revision. What can't be decoded is described in comments.
+   * is the revision. An object that is damaged or beyond a limit is shown as it is stored, with a
+   * comment that says why.
    *
    * @param showSecrets whether the values of Secrets are shown
    */
   public String toYaml(boolean showSecrets) {
-    JsonObject tree = tree();
-    if (tree == null) {
-      return Undecoded.describe(this, content, showSecrets);
+    boolean hidden = !showSecrets && isSecret();
+    try {
+      JsonObject tree = decode();
+      if (hidden) {
+        SecretValues.hideCopies(tree);
+        var _ = SecretValues.hide(tree);
+      }
+      return YamlPrinter.print(tree);
+    } catch (IOException e) {
+      return Undecoded.describe(this, content, hidden, null);
+    } catch (LimitException e) {
+      return Undecoded.describe(this, content, hidden, e);
     }
-    if (!showSecrets) {
-      SecretValues.hide(tree);
-    }
-    return YamlPrinter.print(tree);
+  }
+
+  /** Names the object in a comment. The key stands in for a name that can't be decoded. */
+  String title() {
+    String place = namespace().isEmpty() ? name() : namespace() + "/" + name();
+    return apiVersion + " " + kind + " " + (name().isEmpty() ? Undecoded.name(key) : place);
   }
 
   /** Bytes of the value that is held. */
@@ -164,7 +230,7 @@ public final class KubernetesObject {
 
   /** What identifies the object and its controller, without the rest. */
   public KubernetesObject withoutValue() {
-    return new KubernetesObject(apiVersion, kind, metadata, encryption, ByteString.EMPTY);
+    return new KubernetesObject(apiVersion, kind, metadata, format, ByteString.EMPTY, key);
   }
 
   /** The object that controls this one. Its texts are empty if there is none. */
@@ -182,40 +248,52 @@ public final class KubernetesObject {
     return group().equals("apiextensions.k8s.io") || MessageTypes.of(apiVersion, kind) != null;
   }
 
-  private String group() {
+  String group() {
     return apiVersion.substring(0, Math.max(0, apiVersion.indexOf('/')));
   }
 
-  /** A new tree of the object without managed fields, or null if it can't be decoded. */
+  /** As {@link #decode}, or null if that fails. */
   @Nullable JsonObject tree() {
-    if (encryption != null) {
+    try {
+      return decode();
+    } catch (IOException | LimitException e) {
       return null;
     }
-    JsonObject tree;
-    if (!content.isEmpty() && content.byteAt(0) == '{') {
-      tree = Json.parse(content.toStringUtf8()) instanceof JsonObject object ? object : null;
-    } else {
-      tree = treeOfProtobuf();
-    }
-    if (tree != null) {
-      Json.object(tree, "metadata").remove("managedFields");
-      ServedVersion.convert(tree);
-    }
+  }
+
+  /**
+   * A new tree of the object, without managed fields.
+   *
+   * @throws IOException if the object is encrypted, damaged, or of an unknown kind
+   * @throws LimitException if it is beyond a limit
+   */
+  JsonObject decode() throws IOException {
+    JsonObject tree =
+        switch (format) {
+          case ENCRYPTED -> throw new IOException("the object is encrypted");
+          case PROTOBUF -> treeOfProtobuf();
+          case JSON -> treeOfJson();
+          case YAML -> YamlReader.read(content, new JsonObject());
+        };
+    Json.object(tree, "metadata").remove("managedFields");
+    ServedVersion.convert(tree);
     return tree;
   }
 
-  private @Nullable JsonObject treeOfProtobuf() {
+  private JsonObject treeOfJson() throws IOException {
+    Budget.requireDecodable(content.size());
+    return Json.parse(content, new Budget()).getAsJsonObject();
+  }
+
+  private JsonObject treeOfProtobuf() throws IOException {
     MessageType type = MessageTypes.of(apiVersion, kind);
     if (type == null) {
-      return null;
+      throw new IOException("the kind is unknown");
     }
-    try {
-      JsonObject tree = ProtobufReader.read(content, type);
-      tree.addProperty("apiVersion", apiVersion);
-      tree.addProperty("kind", kind);
-      return tree;
-    } catch (IOException e) {
-      return null;
-    }
+    Budget.requireDecodable(content.size());
+    JsonObject tree = ProtobufReader.read(content, type);
+    tree.addProperty("apiVersion", apiVersion);
+    tree.addProperty("kind", kind);
+    return tree;
   }
 }

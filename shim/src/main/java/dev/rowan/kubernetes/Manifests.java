@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +29,10 @@ public final class Manifests {
           .thenComparing(KubernetesObject::namespace)
           .thenComparing(KubernetesObject::name);
 
-  /** Begins the custom resources that kube-apiserver stores with CBORServingAndStorage. */
-  private static final ByteString CBOR = ByteString.fromHex("d9d9f7");
+  /** Bytes of heap that a name in a set takes, without its characters. */
+  private static final int NAME_BYTES = 80;
+
+  private static final String CANNOT_DECODE = "Rowan can't decode it";
 
   private final boolean showSecrets;
   private final List<KubernetesObject> objects = new ArrayList<>();
@@ -58,6 +62,9 @@ public final class Manifests {
 
   private int inCbor;
 
+  /** Keys whose values look like objects, but have no kind that Rowan could read. */
+  private final Set<String> unreadable = new TreeSet<>();
+
   /**
    * @param showSecrets whether Secrets have their values. Without, kube-apiserver refuses them.
    */
@@ -67,8 +74,11 @@ public final class Manifests {
 
   /** Adds an object to bring back. */
   public void add(KubernetesObject object) {
-    if (object.encryption() != null) {
-      encrypted.merge(object.encryption(), 1, Integer::sum);
+    String provider = object.encryption();
+    if (provider != null) {
+      if (encrypted.merge(provider, 1, Integer::sum) == 1) {
+        bytes += NAME_BYTES + provider.length();
+      }
     } else {
       expect(object);
       JsonObject tree = object.tree();
@@ -87,16 +97,20 @@ public final class Manifests {
     note(object);
     JsonObject volume = object.is("", "PersistentVolume") ? object.tree() : null;
     if (volume != null && !GeneratedObjects.contains(object, volume)) {
-      volumes.add(object.name());
+      keep(volumes, object.name());
     }
   }
 
-  /** Notes a wanted value that is no {@link KubernetesObject}. A comment counts those in CBOR. */
-  public void skip(ByteString value) {
-    inCbor += value.startsWith(CBOR) ? 1 : 0;
+  /** Notes a wanted value that is no {@link KubernetesObject}. A comment says if it may be one. */
+  public void skip(ByteString key, ByteString value) {
+    if (value.startsWith(Lookalikes.CBOR)) {
+      inCbor++;
+    } else if (Lookalikes.mayBeObject(value) || Lookalikes.mayBeSecret(key, value)) {
+      keep(unreadable, Undecoded.name(key));
+    }
   }
 
-  /** Bytes of the objects that are kept. */
+  /** Bytes of the objects and names that are kept. */
   public long bytes() {
     return bytes;
   }
@@ -106,14 +120,20 @@ public final class Manifests {
    * All others are dropped, since an object that is made again has another uid.
    */
   public void addOwner(KubernetesObject object) {
-    existing.add(object.uid());
+    keep(existing, object.uid());
   }
 
   /** Notes an object that exists, as {@link #addOwner} does, and leaves out what it makes. */
   public void addExisting(KubernetesObject object) {
     addOwner(object);
-    existingPlaces.add(place(object.kind(), object.namespace(), object.name()));
+    keep(existingPlaces, place(object.kind(), object.namespace(), object.name()));
     note(object);
+  }
+
+  private void keep(Set<String> names, String name) {
+    if (names.add(name)) {
+      bytes += NAME_BYTES + name.length();
+    }
   }
 
   private static String place(String kind, String namespace, String name) {
@@ -121,11 +141,11 @@ public final class Manifests {
   }
 
   private void note(KubernetesObject object) {
-    present.add(object.uid());
+    keep(present, object.uid());
     if (object.is("", "Service")) {
       JsonObject tree = object.tree();
       if (tree != null && !Json.object(tree, "spec", "selector").isEmpty()) {
-        services.add(object.namespace() + "/" + object.name());
+        keep(services, object.namespace() + "/" + object.name());
       }
     }
   }
@@ -135,9 +155,10 @@ public final class Manifests {
    * {@code ---} belongs between them. They are made one by one as the stream is read.
    */
   public Stream<String> documents() {
+    // A stream that sorts would make all documents before its iterator returns the first.
+    objects.sort(ORDER);
     return Stream.concat(
-        objects.stream().sorted(ORDER).map(this::document).filter(Objects::nonNull),
-        leftOut().stream());
+        objects.stream().map(this::document).filter(Objects::nonNull), leftOut().stream());
   }
 
   private List<String> leftOut() {
@@ -149,30 +170,36 @@ public final class Manifests {
     if (inCbor > 0) {
       comments.add("# Left out: %d objects in CBOR, which Rowan can't decode.\n".formatted(inCbor));
     }
+    unreadable.forEach(key -> comments.add(leftOut(CANNOT_DECODE, key)));
     return comments;
   }
 
   private @Nullable String document(KubernetesObject object) {
-    if (isControlled(object)) {
+    if (isControlled(object) || hasController(object)) {
       return null;
     }
-    JsonObject tree = object.tree();
-    if (tree == null) {
-      String name = object.namespace().isEmpty() ? "" : object.namespace() + "/";
-      String text = object.apiVersion() + " " + object.kind() + " " + name + object.name();
-      return "# Left out, because Rowan can't decode it: " + oneLine(text) + "\n";
+    try {
+      return document(object, object.decode());
+    } catch (IOException e) {
+      return leftOut(CANNOT_DECODE, object.title());
+    } catch (LimitException e) {
+      return leftOut(String.valueOf(e.getMessage()), object.title());
     }
-    if (hasController(object)) {
-      return null;
-    }
+  }
+
+  private String document(KubernetesObject object, JsonObject tree) {
     keepOwners(Json.object(tree, "metadata"));
     if (object.is("", "PersistentVolumeClaim")
         && !volumes.contains(Json.text(Json.object(tree, "spec"), "volumeName"))) {
       Json.object(tree, "spec").remove("volumeName");
     }
+    boolean hidden = !showSecrets && object.isSecret();
+    if (hidden) {
+      SecretValues.hideCopies(tree); // first, because a token is among the fields that go
+    }
     ServerFields.remove(object, tree);
     ServedVersion.replace(tree);
-    String comments = showSecrets || !object.is("", "Secret") ? "" : hideValues(tree);
+    String comments = hidden ? hideValues(tree) : "";
     return comments + YamlPrinter.print(tree);
   }
 
@@ -189,8 +216,9 @@ public final class Manifests {
   }
 
   /** A line break in a name would end the comment, and the rest would be applied. */
-  private static String oneLine(String text) {
-    return text.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?");
+  private static String leftOut(String reason, String name) {
+    String line = ControlCharacters.replace(name, _ -> "?");
+    return "# Left out, because " + reason + ": " + line + "\n";
   }
 
   /**

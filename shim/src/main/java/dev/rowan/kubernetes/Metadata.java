@@ -10,6 +10,9 @@ import java.io.IOException;
 record Metadata(String namespace, String name, String uid, Controller controller) {
   static final Metadata NONE = new Metadata("", "", "", new Controller("", "", ""));
 
+  /** Characters. Kubernetes' names have up to 253. */
+  private static final int NAME_CHARS_MAX = 512;
+
   /** The owner that makes an object, and makes it again after a deletion. */
   record Controller(String kind, String name, String uid) {}
 
@@ -21,13 +24,20 @@ record Metadata(String namespace, String name, String uid, Controller controller
       }
     }
     return new Metadata(
-        Json.text(metadata, "namespace"),
-        Json.text(metadata, "name"),
-        Json.text(metadata, "uid"),
+        name(metadata, "namespace"),
+        name(metadata, "name"),
+        name(metadata, "uid"),
         new Controller(
-            Json.text(controller, "kind"),
-            Json.text(controller, "name"),
-            Json.text(controller, "uid")));
+            name(controller, "kind"), name(controller, "name"), name(controller, "uid")));
+  }
+
+  /** A field that names something, cut to a length that may stay in memory and in comments. */
+  static String name(JsonObject from, String field) {
+    return cut(Json.text(from, field));
+  }
+
+  static String cut(String name) {
+    return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "…";
   }
 
   /** The metadata of any kind's message: field 1. */
@@ -41,7 +51,7 @@ record Metadata(String namespace, String name, String uid, Controller controller
         input.skipField(tag);
       }
       return NONE;
-    } catch (IOException e) {
+    } catch (IOException | LimitException e) {
       return NONE;
     }
   }

@@ -11,6 +11,7 @@ import com.google.protobuf.WireFormat;
 import dev.rowan.kubernetes.MessageType.Count;
 import dev.rowan.kubernetes.MessageType.Field;
 import java.io.IOException;
+import java.time.DateTimeException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,31 +19,42 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a message of protobuf as the JSON that Kubernetes' Go types print. Not thread-safe. */
 final class ProtobufReader {
-  /** Messages in messages. Only schemas of custom resources nest without a limit of their own. */
+  /** Messages in messages. Each takes a kilobyte of the stack. Only schemas nest without end. */
   private static final int DEPTH_MAX = 200;
 
-  private final CodedInputStream input;
-  private int depth;
+  private static final JsonPrimitive EMPTY = new JsonPrimitive("");
+  private static final JsonPrimitive ZERO = new JsonPrimitive(0);
+  private static final JsonPrimitive FALSE = new JsonPrimitive(false);
 
-  private ProtobufReader(CodedInputStream input) {
+  private final CodedInputStream input;
+  private final Budget budget;
+
+  private ProtobufReader(CodedInputStream input, Budget budget) {
     this.input = input;
+    this.budget = budget;
   }
 
   /**
    * The object in a message.
    *
    * @throws IOException if the bytes aren't such a message
+   * @throws LimitException beyond a limit. Two bytes can be a message with many fields
    */
   static JsonObject read(ByteString message, MessageType type) throws IOException {
-    return new ProtobufReader(message.newCodedInput()).object(type);
+    try {
+      return new ProtobufReader(message.newCodedInput(), new Budget()).object(type);
+    } catch (DateTimeException | ArithmeticException e) {
+      throw new IOException("a time is out of range", e);
+    }
   }
 
   private JsonObject object(MessageType type) throws IOException {
     Map<Integer, JsonElement> values = values(type);
-    JsonObject object = new JsonObject();
+    JsonObject object = budget.object();
     for (Field field : type.fields()) {
       print(field, values.get(field.number()), object);
     }
+    budget.fields(object.size());
     return object;
   }
 
@@ -57,9 +69,9 @@ final class ProtobufReader {
       } else if (field.count() == Count.ONE) {
         values.put(number, value(field));
       } else if (field.count() == Count.LIST) {
-        ((JsonArray) values.computeIfAbsent(number, _ -> new JsonArray())).add(value(field));
+        ((JsonArray) values.computeIfAbsent(number, _ -> budget.array())).add(value(field));
       } else {
-        addEntry(field, (JsonObject) values.computeIfAbsent(number, _ -> new JsonObject()));
+        addEntry(field, (JsonObject) values.computeIfAbsent(number, _ -> budget.object()));
       }
     }
     return values;
@@ -77,15 +89,15 @@ final class ProtobufReader {
       }
     }
     leave(outer);
-    map.add(key, value == null ? nothing(field) : value);
+    map.add(budget.field(key), value == null ? nothing(field) : value);
   }
 
   private JsonElement value(Field field) throws IOException {
     return switch (field.kind()) {
-      case STRING -> new JsonPrimitive(input.readString());
-      case INTEGER -> new JsonPrimitive(input.readInt64());
-      case BOOLEAN -> new JsonPrimitive(input.readBool());
-      case FLOAT -> new JsonPrimitive(input.readDouble());
+      case STRING -> budget.text(input.readString());
+      case INTEGER -> budget.number(input.readInt64());
+      case BOOLEAN -> budget.bool(input.readBool());
+      case FLOAT -> finite(input.readDouble());
       case BYTES -> base64(input.readBytes());
       case STRINGS,
           TIME,
@@ -105,32 +117,38 @@ final class ProtobufReader {
     };
   }
 
-  private int enter() throws IOException {
-    if (++depth > DEPTH_MAX) {
-      throw new IOException("the message is nested too deeply");
+  private JsonElement finite(double number) throws IOException {
+    if (!Double.isFinite(number)) {
+      throw new IOException("JSON has no such number");
     }
+    return budget.number(number);
+  }
+
+  private int enter() throws IOException {
+    budget.enter(DEPTH_MAX);
+    budget.place();
     return input.pushLimit(input.readRawVarint32());
   }
 
   private void leave(int outer) throws IOException {
     input.checkLastTagWas(0);
     input.popLimit(outer);
-    depth--;
+    budget.leave(DEPTH_MAX);
   }
 
   private JsonElement message(Field field) throws IOException {
     return switch (field.kind()) {
       case STRINGS -> strings();
-      case TIME -> GoText.time(numbers());
-      case MICRO_TIME -> GoText.microTime(numbers());
-      case DURATION -> new JsonPrimitive(GoText.duration(numbers()));
+      case TIME -> counted(GoText.time(numbers()));
+      case MICRO_TIME -> counted(GoText.microTime(numbers()));
+      case DURATION -> budget.text(GoText.duration(numbers()));
       case QUANTITY -> quantity();
       case INT_OR_STRING -> intOrString();
       case RAW -> raw();
       case SCHEMA_OR_BOOLEAN -> {
         Map<Integer, JsonElement> either = values(field.messageType());
         JsonElement schema = either.get(2);
-        yield schema != null ? schema : either.getOrDefault(1, new JsonPrimitive(false));
+        yield schema != null ? schema : either.getOrDefault(1, FALSE);
       }
       case SCHEMA_OR_LIST -> {
         Map<Integer, JsonElement> either = values(field.messageType());
@@ -141,10 +159,14 @@ final class ProtobufReader {
     };
   }
 
+  private JsonElement counted(JsonElement time) {
+    return time.isJsonNull() ? time : budget.text(time.getAsString());
+  }
+
   private JsonElement strings() throws IOException {
-    JsonArray strings = new JsonArray();
+    JsonArray strings = budget.array();
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
-      strings.add(input.readString());
+      strings.add(budget.text(input.readString()));
     }
     return strings.isEmpty() ? JsonNull.INSTANCE : strings;
   }
@@ -169,7 +191,7 @@ final class ProtobufReader {
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
       quantity = input.readString();
     }
-    return new JsonPrimitive(quantity);
+    return budget.text(quantity);
   }
 
   private JsonElement intOrString() throws IOException {
@@ -184,7 +206,7 @@ final class ProtobufReader {
         default -> input.skipField(tag);
       }
     }
-    return type == 0 ? new JsonPrimitive(number) : new JsonPrimitive(text);
+    return type == 0 ? budget.number(number) : budget.text(text);
   }
 
   private JsonElement raw() throws IOException {
@@ -195,15 +217,18 @@ final class ProtobufReader {
     if (raw.isEmpty()) {
       return JsonNull.INSTANCE;
     }
-    JsonElement json = Json.parse(raw.toStringUtf8());
-    return json == null ? base64(raw) : json;
+    try {
+      return Json.parse(raw, budget);
+    } catch (IOException e) {
+      return base64(raw);
+    }
   }
 
-  private static JsonElement base64(ByteString bytes) {
-    return new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
+  private JsonElement base64(ByteString bytes) {
+    return budget.text(Base64.getEncoder().encodeToString(bytes.toByteArray()));
   }
 
-  private static void print(Field field, @Nullable JsonElement value, JsonObject object)
+  private void print(Field field, @Nullable JsonElement value, JsonObject object)
       throws IOException {
     if (value == null && (field.pointer() || field.count() != Count.ONE)) {
       if (!field.omitEmpty() && !field.isInlined()) {
@@ -245,15 +270,15 @@ final class ProtobufReader {
   }
 
   /** The value of a field that the message doesn't have. */
-  private static JsonElement zero(Field field) throws IOException {
+  private JsonElement zero(Field field) throws IOException {
     return field.kind() == MessageType.Kind.BYTES ? JsonNull.INSTANCE : nothing(field);
   }
 
-  private static JsonElement nothing(Field field) throws IOException {
+  private JsonElement nothing(Field field) throws IOException {
     return switch (field.kind()) {
-      case STRING, BYTES -> new JsonPrimitive("");
-      case INTEGER, FLOAT -> new JsonPrimitive(0);
-      case BOOLEAN -> new JsonPrimitive(false);
+      case STRING, BYTES -> EMPTY;
+      case INTEGER, FLOAT -> ZERO;
+      case BOOLEAN -> FALSE;
       case STRINGS,
           TIME,
           MICRO_TIME,
@@ -264,7 +289,7 @@ final class ProtobufReader {
           SCHEMA_OR_BOOLEAN,
           SCHEMA_OR_LIST,
           MESSAGE ->
-          new ProtobufReader(CodedInputStream.newInstance(new byte[0])).message(field);
+          new ProtobufReader(CodedInputStream.newInstance(new byte[0]), budget).message(field);
     };
   }
 }

@@ -14,7 +14,7 @@ public final class RelatedNames {
     JsonObject tree = object.tree();
     if (tree != null) {
       for (JsonObject owner : Json.objects(Json.object(tree, "metadata"), "ownerReferences")) {
-        names.add(Json.text(owner, "name"));
+        names.add(Metadata.name(owner, "name"));
       }
       if (object.is("", "Endpoints")) {
         names.add(object.name());

@@ -1,6 +1,7 @@
 package dev.rowan.kubernetes;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -26,12 +27,14 @@ enum ScalarStyle {
   private static final Pattern NUMBER =
       Pattern.compile(
           "[-+]?(?:(?:\\.[0-9]+|[0-9]+(?:\\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?"
-              + "|0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+"
+              + "|0[xX][0-9a-fA-F]+|0[oO][-+]?[0-7]+|0[bB][-+]?[01]+"
               + "|[0-9]{1,9}(?::[0-5]?[0-9]){1,9}(?:\\.[0-9]*)?)");
 
   private static final Pattern TIME =
       Pattern.compile(
           "[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}" + "(?:(?:[Tt]| +)[0-9]{1,2}:[0-9]{1,2}:[0-9]{1,2}.*)?");
+
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   private static final String STARTS = "#,[]{}&*!|>'\"%@`";
 
@@ -47,10 +50,10 @@ enum ScalarStyle {
     return hasIndicators(text) ? SINGLE_QUOTED : PLAIN;
   }
 
-  /** Whether YAML allows a character in a line, except a tab. */
+  /** Whether YAML allows a character in a line, and a terminal only shows it. A tab is not. */
   static boolean isPrintable(int c) {
     return (c >= 0x20 && c <= 0x7E)
-        || (c >= 0xA0 && c <= 0xD7FF && c != 0x2028 && c != 0x2029)
+        || (c >= 0xA0 && c <= 0xD7FF && !ControlCharacters.contains(c))
         || (c >= 0xE000 && c <= 0xFFFD && c != 0xFEFF)
         || c >= 0x10000;
   }
@@ -68,7 +71,7 @@ enum ScalarStyle {
       case 0x1B -> "\\e";
       case '"' -> "\\\"";
       case '\\' -> "\\\\";
-      default -> (c <= 0xFF ? "\\x%02X" : "\\u%04X").formatted(c);
+      default -> c <= 0xFF ? "\\x" + HEX.toHexDigits(c, 2) : "\\u" + HEX.toHexDigits(c, 4);
     };
   }
 

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import java.util.List;
 import java.util.Map;
 
@@ -86,7 +87,8 @@ final class ServedVersion {
     JsonElement number = backend.remove("servicePort");
     if (name != null && number != null) {
       JsonObject port = new JsonObject();
-      port.add(number.getAsJsonPrimitive().isString() ? "name" : "number", number);
+      boolean named = number instanceof JsonPrimitive given && given.isString();
+      port.add(named ? "name" : "number", number);
       JsonObject service = new JsonObject();
       service.add("name", name);
       service.add("port", port);
@@ -96,11 +98,10 @@ final class ServedVersion {
 
   /** The claims in a StatefulSet are whole objects, but stored without their kind. */
   private static void nameClaims(JsonObject statefulSet) {
-    if (Json.object(statefulSet, "spec").get("volumeClaimTemplates") instanceof JsonArray claims) {
-      for (JsonElement claim : claims) {
-        claim.getAsJsonObject().addProperty("apiVersion", "v1");
-        claim.getAsJsonObject().addProperty("kind", "PersistentVolumeClaim");
-      }
+    for (JsonObject claim :
+        Json.objects(Json.object(statefulSet, "spec"), "volumeClaimTemplates")) {
+      claim.addProperty("apiVersion", "v1");
+      claim.addProperty("kind", "PersistentVolumeClaim");
     }
   }
 
@@ -117,14 +118,14 @@ final class ServedVersion {
       versions.add(version);
       spec.add("versions", versions);
     }
+    List<JsonObject> versions = Json.objects(spec, "versions");
+    renamePaths(spec);
+    versions.forEach(ServedVersion::renamePaths);
     for (List<String> names : OF_EACH_VERSION) {
       JsonElement value = spec.remove(names.getFirst());
-      if (value != null && spec.get("versions") instanceof JsonArray versions) {
-        versions.forEach(version -> version.getAsJsonObject().add(names.getLast(), value));
+      if (value != null) {
+        versions.forEach(version -> version.add(names.getLast(), value));
       }
-    }
-    if (spec.get("versions") instanceof JsonArray versions) {
-      versions.forEach(version -> renamePaths(version.getAsJsonObject()));
     }
     if (Json.text(spec, "preserveUnknownFields").equals("false")) {
       spec.remove("preserveUnknownFields");
@@ -133,12 +134,10 @@ final class ServedVersion {
   }
 
   private static void renamePaths(JsonObject version) {
-    if (version.get("additionalPrinterColumns") instanceof JsonArray columns) {
-      for (JsonElement column : columns) {
-        JsonElement path = column.getAsJsonObject().remove("JSONPath");
-        if (path != null) {
-          column.getAsJsonObject().add("jsonPath", path);
-        }
+    for (JsonObject column : Json.objects(version, "additionalPrinterColumns")) {
+      JsonElement path = column.remove("JSONPath");
+      if (path != null) {
+        column.add("jsonPath", path);
       }
     }
   }

@@ -113,7 +113,7 @@ final class ServerFields {
     if (metadata.get("finalizers") instanceof JsonArray finalizers) {
       JsonArray kept = new JsonArray();
       for (JsonElement finalizer : finalizers) {
-        if (!FINALIZER.matcher(finalizer.getAsString()).matches()) {
+        if (!finalizer.isJsonPrimitive() || !FINALIZER.matcher(finalizer.getAsString()).matches()) {
           kept.add(finalizer);
         }
       }
@@ -183,7 +183,7 @@ final class ServerFields {
 
   /** Whether a controller has named a Secret for the token of an account. */
   static boolean isTokenName(String secret, String account) {
-    return secret.startsWith(account + "-token-")
-        && secret.length() == account.length() + "-token-".length() + 5;
+    return secret.length() == account.length() + "-token-".length() + 5
+        && secret.startsWith(account + "-token-");
   }
 }

@@ -3,8 +3,10 @@ package dev.rowan.kubernetes;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Prints a tree as kubectl does: keys in its order, lists not indented, long texts folded. Texts of
@@ -20,11 +22,21 @@ final class YamlPrinter {
   /** Bytes. Longer keys have a line of their own. */
   private static final int KEY_MAX = 128;
 
+  /** Characters after which a part of the text is counted. No buffer then grows to its size. */
+  private static final int PART_CHARS = 32 << 10;
+
+  private final Budget budget = new Budget();
+  private final List<String> parts = new ArrayList<>();
   private final StringBuilder out = new StringBuilder();
   private int column;
 
   private YamlPrinter() {}
 
+  /**
+   * Returns the YAML.
+   *
+   * @throws LimitException if it would be too long
+   */
   static String print(JsonObject object) {
     YamlPrinter printer = new YamlPrinter();
     if (object.isEmpty()) {
@@ -33,7 +45,8 @@ final class YamlPrinter {
       printer.mapping(object, 0, true);
     }
     printer.endLine();
-    return printer.out.toString();
+    printer.endPart();
+    return String.join("", printer.parts);
   }
 
   /**
@@ -41,9 +54,10 @@ final class YamlPrinter {
    */
   private void mapping(JsonObject object, int indent, boolean inLine) {
     boolean first = inLine;
-    List<Map.Entry<String, JsonElement>> entries =
-        object.entrySet().stream().sorted(Map.Entry.comparingByKey(KeyOrder.INSTANCE)).toList();
-    for (Map.Entry<String, JsonElement> entry : entries) {
+    // kubectl's order isn't transitive for all keys. List.sort may throw then, and a tree doesn't.
+    Map<String, JsonElement> sorted = new TreeMap<>(KeyOrder.INSTANCE);
+    sorted.putAll(object.asMap());
+    for (Map.Entry<String, JsonElement> entry : sorted.entrySet()) {
       if (!first) {
         startLine(indent);
       }
@@ -211,10 +225,23 @@ final class YamlPrinter {
   private void put(int codePoint) {
     out.appendCodePoint(codePoint);
     column++;
+    if (out.length() >= PART_CHARS) {
+      endPart();
+    }
   }
 
   private void write(String text) {
     out.append(text);
     column += text.codePointCount(0, text.length());
+    if (out.length() >= PART_CHARS) {
+      endPart();
+    }
+  }
+
+  private void endPart() {
+    String part = out.toString();
+    budget.printed(ScalarStyle.bytes(part));
+    parts.add(part);
+    out.setLength(0);
   }
 }

@@ -23,6 +23,8 @@ import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.resources.Resources;
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
@@ -127,11 +129,16 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   }
 
   private <R> void read(Asked asked, Answer<R> answer, StreamObserver<R> reply) {
+    Context call = Context.current();
     whenPermitted(
         asked,
         permit ->
             readers.run(
                 timed -> {
+                  // A read may take a second. Those that nobody waits for would delay the others.
+                  if (call.isCancelled()) {
+                    throw Status.CANCELLED.asRuntimeException();
+                  }
                   R response = answer.make();
                   permit.confirm();
                   timed.onNext(response);

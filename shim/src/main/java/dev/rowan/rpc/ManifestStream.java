@@ -3,10 +3,10 @@ package dev.rowan.rpc;
 import dev.rowan.access.ReadPermit;
 import dev.rowan.dialects.LogException;
 import dev.rowan.etcd.EtcdException;
+import dev.rowan.history.ManifestFile;
 import dev.rowan.history.PastManifests;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,11 +17,6 @@ import org.jspecify.annotations.Nullable;
  * long call, other reads get their turn. Any thread may call {@link #resume} and {@link #cancel}.
  */
 final class ManifestStream {
-  /** Characters in a message, unless a document alone has more. */
-  private static final int CHUNK_CHARS = 256 << 10;
-
-  private static final String SEPARATOR = "---\n";
-
   private final Readers readers;
   private final ServerCallStreamObserver<HistoryManifestsResponse> call;
 
@@ -30,8 +25,7 @@ final class ManifestStream {
   /** Holds memory until the end of the call. */
   private @Nullable PastManifests objects;
 
-  private @Nullable Iterator<String> documents;
-  private boolean begun;
+  private @Nullable ManifestFile documents;
   private boolean running;
   private boolean done;
 
@@ -100,9 +94,9 @@ final class ManifestStream {
       end();
       return;
     }
-    Iterator<String> left = documents;
+    ManifestFile left = documents;
     if (left == null && !wanted.readPage()) {
-      left = wanted.documents().iterator();
+      left = wanted.file();
       documents = left;
     }
     if (left != null) {
@@ -121,17 +115,13 @@ final class ManifestStream {
     return running;
   }
 
-  private void send(Iterator<String> left, ReadPermit granted) {
-    StringBuilder yaml = new StringBuilder();
-    while (left.hasNext() && yaml.length() < CHUNK_CHARS) {
-      yaml.append(begun ? SEPARATOR : "").append(left.next());
-      begun = true;
-    }
+  private void send(ManifestFile left, ReadPermit granted) {
+    String yaml = left.nextPart();
     granted.confirm();
     if (!yaml.isEmpty()) {
-      call.onNext(HistoryManifestsResponse.newBuilder().setYaml(yaml.toString()).build());
+      call.onNext(HistoryManifestsResponse.newBuilder().setYaml(yaml).build());
     }
-    if (!left.hasNext()) {
+    if (left.isComplete()) {
       end();
       call.onCompleted();
     }

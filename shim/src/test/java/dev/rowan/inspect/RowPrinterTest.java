@@ -50,7 +50,7 @@ class RowPrinterTest {
   @Test
   void noKeyLeavesItsLine() {
     HistoryRow row = row("a\nkind: Pod\u2028b\u001b", 2, "text");
-    new RowPrinter.Documents(lines::add, true).print(row);
+    new RowPrinter.Documents(lines::add, true, false).print(row);
     RowPrinter.Table.of(lines::add).print(row);
 
     assertThat(lines.getFirst()).startsWith("# a\\nkind: Pod\\u{2028}b\\u{1b}, revision 2");

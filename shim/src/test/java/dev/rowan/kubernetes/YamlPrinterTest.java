@@ -49,6 +49,7 @@ class YamlPrinterTest {
         "\"2026-01-02 03:04:05\"",
         "\"2026-12-18T03:10:00Z\"",
         "\"0b101\"",
+        "\"0b-1\"",
         "'--- a'",
         "'...'",
         "\"~\"",
@@ -75,6 +76,7 @@ class YamlPrinterTest {
         .isEqualTo("a: |\n  server {\n  \tlisten 80; \n  }\n");
     assertThat(print("  a\nb")).isEqualTo("a: |2-\n    a\n  b\n");
     assertThat(print("a\n\n")).isEqualTo("a: |+\n  a\n\n");
+    assertThat(print("a\u202e\nb")).isEqualTo("a: \"a\\u202E\\nb\"\n");
     assertThat(print("a\r\nb")).isEqualTo("a: \"a\\r\\nb\"\n");
   }
 
@@ -100,6 +102,13 @@ class YamlPrinterTest {
 
       assertThat(load(yaml)).as("seed %d: %s", seed, yaml).isEqualTo(Map.of("a", text.toString()));
     }
+  }
+
+  /** Go's library writes these escapes, which Rowan doesn't. */
+  @Test
+  void yamlOfKubeApiserverIsRead() {
+    assertThat(Trees.of("a: \"\\N\\_\\U0001F600\"\nb: [12e5678, 1e+06, '1', null]\n"))
+        .isEqualTo(Trees.of("{\"a\":\"\u0085\u00a0😀\",\"b\":[\"12e5678\",1e6,\"1\",null]}"));
   }
 
   @Test
@@ -130,7 +139,7 @@ class YamlPrinterTest {
         {"%s": {"b": 1}, "x\\ny": [[1, {"c": []}], {}], "z": [null, true, 1.50, 1e21]}
         """
             .formatted("k".repeat(140));
-    JsonElement tree = Objects.requireNonNull(Json.parse(json));
+    JsonElement tree = Objects.requireNonNull(Trees.of(json));
 
     Map<?, ?> read = load(YamlPrinter.print((JsonObject) tree));
 

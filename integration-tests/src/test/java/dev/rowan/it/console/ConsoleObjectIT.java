@@ -129,7 +129,9 @@ class ConsoleObjectIT extends OpenConsole {
         return import('/console/value.js').then(({diffView}) => {
           const lines = 'a line\\n'.repeat(150000);
           const view = diffView('old\\n' + lines, 'new\\n' + lines, '');
-          view.querySelector('button').click();
+          for (let button; (button = view.querySelector('button'));) {
+            button.click();
+          }
           return view.childElementCount;
         })\
         """;
@@ -163,6 +165,36 @@ class ConsoleObjectIT extends OpenConsole {
     browser.click("#tab-Difference");
 
     awaitText("main", "Nothing else differs.");
+  }
+
+  @Test
+  void jsonBeyondALimitIsShownAsStored() {
+    shop.put("/deep/a", "[".repeat(5000) + "1" + "]".repeat(5000));
+    shop.put("/deep/a", "[".repeat(5000) + "2" + "]".repeat(5000));
+    shop.put("/deep/b", "[".repeat(240) + "0,".repeat(100_000) + "0" + "]".repeat(240));
+
+    open("key?key=/deep/a");
+    awaitText(".notice", "shown as it is stored, because it has more than 320 levels");
+    awaitText("pre", "[[[2]]]");
+    browser.click("#tab-Difference");
+    awaitText("pre ins mark", "2");
+    awaitText("pre ins", "characters not shown");
+    open("key?key=/deep/b");
+    awaitText(".notice", "characters with indentation");
+  }
+
+  @Test
+  void longTextsAndTheirDifferencesComeInParts() {
+    shop.put("/long/a", "0\n".repeat(740_000));
+    shop.put("/long/a", "1\n".repeat(740_000));
+
+    open("key?key=/long/a");
+    awaitText(".fold", "1,460,000 characters left");
+    browser.run("document.querySelector('.fold').click()");
+    awaitText(".fold", "1,440,000 characters left");
+    browser.click("#tab-Difference");
+    awaitText(".fold", "1,470,000 lines left");
+    awaitText(".notice", "Too many lines differ");
   }
 
   /** No browser can hold this number, so it must stay text. */

@@ -98,7 +98,8 @@ export async function* stream(path, request, signal) {
       if (done) {
         return;
       }
-      const lines = (rest + value).split('\n');
+      const lines = value.split('\n');
+      lines[0] = rest + lines[0];
       rest = lines.pop();
       for (const line of lines) {
         const message = JSON.parse(line);

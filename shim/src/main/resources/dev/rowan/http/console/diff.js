@@ -4,7 +4,13 @@
 /** If more lines than this differ, all count as replaced: the search takes their square. */
 const CHANGES_MAX = 1500;
 
-/** The steps from one list of lines to another: {kind: 'same' | 'old' | 'new', text}. */
+/** So do they after this many characters are compared: texts that repeat themselves match everywhere. */
+const COMPARED_MAX = 50_000_000;
+
+/**
+ * The steps from one list of lines to another: {kind: 'same' | 'old' | 'new', text}. The list has `gaveUp` if
+ * the search ended at a limit.
+ */
 export function diff(one, other) {
   let start = 0;
   while (start < one.length && start < other.length && one[start] === other[start]) {
@@ -17,13 +23,14 @@ export function diff(one, other) {
   const oneMiddle = one.slice(start, one.length - end);
   const otherMiddle = other.slice(start, other.length - end);
   const furthest = search(oneMiddle, otherMiddle);
-  return [
+  const found = [
     ...lines('same', one.slice(0, start)),
     ...(furthest
       ? sorted(steps(oneMiddle, otherMiddle, furthest))
       : [...lines('old', oneMiddle), ...lines('new', otherMiddle)]),
     ...lines('same', one.slice(one.length - end)),
   ];
+  return Object.assign(found, {gaveUp: !furthest && oneMiddle.length > 0 && otherMiddle.length > 0});
 }
 
 function lines(kind, texts) {
@@ -36,6 +43,7 @@ function lines(kind, texts) {
  */
 function search(one, other) {
   const furthest = [];
+  let compared = 0;
   for (let changes = 0; changes <= CHANGES_MAX; changes++) {
     const before = furthest.at(-1);
     const now = new Int32Array(changes + 1);
@@ -44,7 +52,10 @@ function search(one, other) {
       const diagonal = 2 * i - changes;
       let x = changes === 0 ? 0 : inserts(before, i) ? before[i] : before[i - 1] + 1;
       while (x < one.length && x - diagonal < other.length && one[x] === other[x - diagonal]) {
-        x++;
+        compared += one[x++].length + 1;
+      }
+      if (compared > COMPARED_MAX) {
+        return null;
       }
       now[i] = x;
       if (x >= one.length && x - diagonal >= other.length) {

@@ -4,6 +4,9 @@ import {show} from './bytes.js';
 import {Failure, UNAVAILABLE, UNREACHABLE, isRevision} from './api.js';
 import {ago, time, zone} from './format.js';
 
+/** Bytes of a key that lists and paths show. A key may have a million folders. */
+export const KEY_CHARS_MAX = 2000;
+
 /**
  * Makes an element. Attributes that are functions listen to events, false and null ones are left
  * out. So are such children, which are elements, texts or lists of them.
@@ -29,7 +32,10 @@ export function flat(children) {
 
 /** A key whose last part stands out. The part that all keys of a list share can be left out. */
 export function keyText(bytes, shared = '') {
-  const rest = bytes.startsWith(shared) ? bytes.slice(shared.length) : bytes;
+  const whole = bytes.startsWith(shared) ? bytes.slice(shared.length) : bytes;
+  // The cut must not leave a part of a character of UTF-8.
+  const rest = whole.length > KEY_CHARS_MAX
+    ? whole.slice(0, KEY_CHARS_MAX).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') + '...' : whole;
   const cut = rest.lastIndexOf('/', rest.length - 2) + 1;
   const folders = show(rest.slice(0, cut));
   return h('span', {class: 'key'},

@@ -2,7 +2,7 @@
 
 import {OUT_OF_RANGE, call, moment} from './api.js';
 import {fromHex, show, toArray, toText} from './bytes.js';
-import {copyButton, download, h, keyText, notice, timeText} from './elements.js';
+import {KEY_CHARS_MAX, copyButton, download, h, keyText, notice, timeText} from './elements.js';
 import {number, size, time} from './format.js';
 import {noteOldest} from './moment.js';
 import {change, link, reload} from './place.js';
@@ -66,7 +66,7 @@ export async function object(place, signal) {
 
 function folders(place, key) {
   let path = '';
-  return key.split(/(?<=[^/]\/)/).slice(0, -1).map(part => {
+  return key.slice(0, KEY_CHARS_MAX).split(/(?<=[^/]\/)/).slice(0, -1).map(part => {
     path += part;
     return [h('a', {class: 'key', href: link(place, 'keys', {below: path})}, show(part)), h('wbr')];
   });
@@ -95,7 +95,12 @@ async function ifKept(answer) {
 
 function difference(one, other) {
   const isHidden = Boolean(one.row?.hidden || other.row?.hidden);
-  return diffView(indentJson(one.text), indentJson(other.text), isHidden ? 'Nothing else differs.' : 'Both are the same.');
+  const [before, after] = [indentJson(one.text), indentJson(other.text)];
+  const why = before.why ?? after.why;
+  const nothing = isHidden ? 'Nothing else differs.' : 'Both are the same.';
+  return why
+    ? [notice('', `The values are compared as they are stored, because of one of them: ${why}.`), diffView(one.text, other.text, nothing)]
+    : diffView(before.text, after.text, nothing);
 }
 
 function tabs({place, revision, rows}, other) {
@@ -145,8 +150,8 @@ function whole({place, key, shown, deleted, revision, millis, signal}, as) {
   }
   const isBytes = as === '' && isHex(shown.text, Number(row.value_bytes ?? 0));
   const bytes = isBytes ? fromHex(shown.text) : shown.bytes;
-  const text = isBytes ? null : as === '' ? indentJson(shown.text) : toText(bytes);
-  const isYaml = /^(apiVersion: |# kube-apiserver)/.test(shown.text);
+  const {text, why} = isBytes ? {text: null} : as === '' ? indentJson(shown.text) : {text: toText(bytes)};
+  const isYaml = /^(apiVersion: |# kube-apiserver|# Rowan shows this object)/.test(shown.text);
   const hidden = row.hidden && as !== '';
   const name = show(key).split('/').at(-1) || 'value';
   return [
@@ -169,6 +174,7 @@ function whole({place, key, shown, deleted, revision, millis, signal}, as) {
           ? download(name + (isYaml ? '.yaml' : '.txt'), [text])
           : download(name, [toArray(bytes)], 'application/octet-stream')}, 'Save'),
       ]),
+    why && notice('', `This value is shown as it is stored, because ${why}.`),
     hidden ? null
       : as === 'hex' || text === null ? bytesView(bytes)
         : text === '' ? h('p', {class: 'quiet'}, 'The value is empty.') : textView(text),

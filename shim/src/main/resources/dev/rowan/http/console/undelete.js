@@ -54,13 +54,16 @@ function fileNameOf(name, at, withSecrets) {
 /** Saves the manifests. Returns what to say about them. */
 async function save(request, fileName, signal) {
   const parts = [];
-  for await (const message of stream('history/manifests', request, signal)) {
-    parts.push(message.yaml ?? '');
-  }
-  const yaml = parts.join('');
-  const kinds = counted(yaml, /^kind: *(\S+)/gm);
+  const ofKind = new Map();
   // Comments say what is left out or hidden.
-  const comments = counted(yaml, /^# (.+)/gm);
+  const ofComment = new Map();
+  for await (const {yaml = ''} of stream('history/manifests', request, signal)) {
+    tally(ofKind, yaml, /^kind: *(\S{1,100})/gm);
+    tally(ofComment, yaml, /^# (.{1,2000})/gm);
+    // The browser may keep a Blob on its disk.
+    parts.push(new Blob([yaml]));
+  }
+  const [kinds, comments] = [[...ofKind], [...ofComment]];
   const remarks = comments.slice(0, REMARKS_MAX)
     .map(([text, many]) => h('p', {}, many === 1 ? text : `${many} times: ${text}`));
   if (comments.length > REMARKS_MAX) {
@@ -84,11 +87,9 @@ async function save(request, fileName, signal) {
   ];
 }
 
-/** The different texts that a pattern finds, each with its number. */
-function counted(yaml, pattern) {
-  const found = new Map();
+/** Counts the different texts that a pattern finds. */
+function tally(found, yaml, pattern) {
   for (const [, text] of yaml.matchAll(pattern)) {
     found.set(text, (found.get(text) ?? 0) + 1);
   }
-  return [...found];
 }
