@@ -11,8 +11,8 @@ public final class ManifestFile {
   /** Characters after which a part takes no further document. */
   private static final int PART_CHARS = 256 << 10;
 
-  /** Characters of a part. At three bytes each, it fits into the 4 MiB that clients take. */
-  private static final int PART_CHARS_MAX = 1 << 20;
+  /** Characters of a text that is sent whole. At three bytes each, clients take it by default. */
+  private static final int WHOLE_CHARS_MAX = 1 << 20;
 
   /** Characters of a file. Small objects can have a long YAML. */
   private static final long CHARS_MAX = 512L << 20;
@@ -33,7 +33,7 @@ public final class ManifestFile {
   /**
    * Prepares the file.
    *
-   * @param memory is told how many bytes the waiting text takes, and may refuse the request
+   * @param memory receives how many bytes the waiting text takes, and may refuse the request
    */
   ManifestFile(Iterator<String> documents, Decoding decoding, LongConsumer memory) {
     this.documents = documents;
@@ -81,8 +81,8 @@ public final class ManifestFile {
 
   /** After a line if possible, and never within a character. */
   private int endOfPart() {
-    int end = sent + PART_CHARS_MAX;
-    if (end >= waiting.length()) {
+    int end = sent + PART_CHARS;
+    if (end >= waiting.length() || waiting.length() <= WHOLE_CHARS_MAX) {
       return waiting.length();
     }
     int line = waiting.lastIndexOf('\n', end - 1) + 1;
