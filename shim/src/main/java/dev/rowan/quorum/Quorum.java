@@ -18,6 +18,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
 import dev.rowan.raft.member.RaftMembers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -96,7 +97,9 @@ public final class Quorum {
       }
       return quorum;
     } catch (RaftException.DamagedLog | LogException.Corrupt e) {
-      throw new StartException(e.getMessage() + replacement(config), e);
+      // Without a member's folder, the file may be another program's, and so may the directory.
+      String advice = Files.exists(config.folder()) ? replacement(config) : "";
+      throw new StartException(e.getMessage() + advice, e);
     } catch (LogException.Conflict e) {
       throw new StartException(
           e.getMessage()
