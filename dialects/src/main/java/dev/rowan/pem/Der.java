@@ -3,6 +3,9 @@ package dev.rowan.pem;
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 
 /** DER, the encoding of keys and certificates: elements of a tag, a length and a value. */
 public final class Der {
@@ -52,8 +55,43 @@ public final class Der {
     return bytes;
   }
 
+  /** The tag of an encoded element. */
+  public static int tag(byte[] element) {
+    return element[0] & 0xff;
+  }
+
+  /**
+   * The value of an encoded element.
+   *
+   * @throws IllegalArgumentException if the encoding is damaged
+   */
+  public static byte[] value(byte[] element) {
+    return bytes(next(ByteBuffer.wrap(element), element.length == 0 ? 0 : tag(element)));
+  }
+
+  /**
+   * The encoded elements within an encoded element.
+   *
+   * @throws IllegalArgumentException if the encoding is damaged
+   */
+  public static List<byte[]> children(byte[] element) {
+    byte[] value = value(element);
+    List<byte[]> children = new ArrayList<>();
+    for (ByteBuffer rest = ByteBuffer.wrap(value); rest.hasRemaining(); ) {
+      int start = rest.position();
+      var _ = next(rest, value[start]);
+      children.add(Arrays.copyOfRange(value, start, rest.position()));
+    }
+    return children;
+  }
+
+  /** Encodes an element that holds these elements. */
+  public static byte[] element(int tag, List<byte[]> children) {
+    return element(tag, children.toArray(byte[][]::new));
+  }
+
   /** Encodes an element whose value is these parts, one after the other. */
-  static byte[] element(int tag, byte[]... parts) {
+  public static byte[] element(int tag, byte[]... parts) {
     int length = 0;
     for (byte[] part : parts) {
       length += part.length;

@@ -16,6 +16,12 @@ record PemBlock(String label, String body) {
   private static final String BEGIN = "-----BEGIN ";
 
   /**
+   * What may stand before a block on its line: blanks, a byte order mark, or the end of another
+   * block. Other text, such as {@code #}, turns the block into a comment.
+   */
+  private static final String LINE_START = "(?:^|(?<=-----))(?:\u00ef\u00bb\u00bf)?[ \\t]*+";
+
+  /**
    * Finds the whole blocks with certain labels, in their order.
    *
    * @param labels a regular expression without groups
@@ -28,19 +34,19 @@ record PemBlock(String label, String body) {
         .toList();
   }
 
-  /**
-   * Removes the whole blocks with certain labels, and starts each of the others on a new line, as
-   * Java expects it.
-   *
-   * @param labels a regular expression without groups
-   */
-  static byte[] without(byte[] file, String labels) {
-    String others = pattern(labels).matcher(text(file)).replaceAll("");
-    return others.replace(BEGIN, "\n" + BEGIN).getBytes(StandardCharsets.ISO_8859_1);
+  /** Counts the blocks with certain labels that begin, whole or not. */
+  static long begun(byte[] file, String labels) {
+    return Pattern.compile(LINE_START + BEGIN + "(?:" + labels + ")-----", Pattern.MULTILINE)
+        .matcher(text(file))
+        .results()
+        .count();
   }
 
   private static Pattern pattern(String labels) {
-    return Pattern.compile(BEGIN + "(" + labels + ")-----(.*?)-----END \\1-----", Pattern.DOTALL);
+    String body = "((?:(?!-----).)*+)";
+    return Pattern.compile(
+        LINE_START + BEGIN + "(" + labels + ")-----" + body + "-----END \\1-----",
+        Pattern.DOTALL | Pattern.MULTILINE);
   }
 
   private static String text(byte[] file) {
@@ -48,12 +54,12 @@ record PemBlock(String label, String body) {
   }
 
   /**
-   * Decodes the body.
+   * Decodes the body, without its headers.
    *
    * @throws IllegalArgumentException if it is damaged
    */
   byte[] der() {
-    return Base64.getMimeDecoder().decode(body);
+    return Base64.getDecoder().decode(body.replaceAll("(?m)^.*:.*$|\\s", ""));
   }
 
   /** Omits the body, which may be a secret. */

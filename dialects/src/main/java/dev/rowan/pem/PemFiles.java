@@ -14,19 +14,20 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
 import java.security.cert.CRL;
-import java.security.cert.Certificate;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads files of certificates and of revocation lists. Every error names its file.
@@ -35,14 +36,16 @@ import org.jspecify.annotations.Nullable;
  * the rest.
  */
 public final class PemFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(PemFiles.class);
+
   /** Signed with a key and verified with a certificate, to see whether they belong together. */
   private static final byte[] CHALLENGE = new byte[32];
 
-  /** Labels of blocks that hold no certificate. */
-  private static final String NO_CERTIFICATE = "[A-Z0-9 ]*(?:KEY|PARAMETERS|REQUEST|CRL)";
+  /** Labels of blocks that hold certificates. */
+  private static final String CERTIFICATES = "[A-Z0-9. ]*CERTIFICATE|PKCS7";
 
-  /** Labels of blocks that hold no revocation list. */
-  private static final String NO_LIST = "[A-Z0-9 ]*(?:KEY|PARAMETERS|REQUEST|CERTIFICATE)";
+  /** Labels of blocks that hold revocation lists. */
+  private static final String LISTS = "[A-Z0-9. ]*CRL|PKCS7";
 
   private PemFiles() {}
 
@@ -59,31 +62,74 @@ public final class PemFiles {
     }
   }
 
-  /** Reads the certificates of a file in their order, at least one. */
+  /**
+   * Reads the certificates of a file in their order, at least one. As in Go, a block that is cut
+   * off or isn't base64 is skipped; the log then has a warning.
+   */
   public static List<X509Certificate> certificates(Path file)
       throws IOException, GeneralSecurityException {
-    Collection<? extends Certificate> found;
-    try (var in = new ByteArrayInputStream(PemBlock.without(read(file), NO_CERTIFICATE))) {
-      found = CertificateFactory.getInstance("X.509").generateCertificates(in);
-    } catch (GeneralSecurityException e) {
-      // Java's message may quote the file, which may hold a key too.
-      throw new CertificateException(file + " is no PEM file of certificates, or damaged");
-    }
-    if (found.isEmpty()) {
+    byte[] content = read(file);
+    if (content.length == 0) {
       throw new CertificateException(file + " holds no certificate");
     }
-    return found.stream().map(X509Certificate.class::cast).toList();
+    List<byte[]> blocks = decoded(content, CERTIFICATES);
+    List<X509Certificate> found = new ArrayList<>();
+    for (byte[] block : blocks) {
+      try {
+        found.addAll(LenientCertificates.read(block));
+      } catch (CertificateException e) {
+        throw new CertificateException(
+            "cannot read certificate %d of %s: %s"
+                .formatted(found.size() + 1, file, e.getMessage()),
+            e);
+      }
+    }
+    if (found.isEmpty()) {
+      throw new CertificateException(file + " is no PEM file of certificates, or damaged");
+    }
+    if (blocks.size() < PemBlock.begun(content, CERTIFICATES)) {
+      LOG.atWarn()
+          .addKeyValue("file", file)
+          .log("skipped a certificate that is damaged or cut off");
+    }
+    return List.copyOf(found);
   }
 
-  /** Reads the certificate revocation lists of a file, at least one. */
+  /** Decodes the intact blocks with certain labels. A file in DER is one block. */
+  private static List<byte[]> decoded(byte[] content, String labels) {
+    // The second byte is a long length, which no text has after a "0".
+    if (content.length > 1 && content[0] == Der.SEQUENCE && content[1] < 0) {
+      return List.of(content);
+    }
+    List<byte[]> blocks = new ArrayList<>();
+    for (PemBlock block : PemBlock.all(content, labels)) {
+      try {
+        blocks.add(block.der());
+      } catch (IllegalArgumentException e) {
+        // The caller counts the blocks that are missing.
+      }
+    }
+    return blocks;
+  }
+
+  /** Reads the certificate revocation lists of a file, at least one. None may be damaged. */
   public static List<X509CRL> revocationLists(Path file)
       throws IOException, GeneralSecurityException {
-    Collection<? extends CRL> found;
-    try (var in = new ByteArrayInputStream(PemBlock.without(read(file), NO_LIST))) {
-      found = CertificateFactory.getInstance("X.509").generateCRLs(in);
+    byte[] content = read(file);
+    long begun = PemBlock.begun(content, LISTS);
+    List<byte[]> blocks = decoded(content, LISTS);
+    List<CRL> found = new ArrayList<>();
+    try {
+      if (blocks.size() < begun) {
+        throw new CRLException("a block is damaged or cut off");
+      }
+      for (byte[] block : begun == 0 ? List.of(content) : blocks) {
+        found.addAll(
+            CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(block)));
+      }
     } catch (GeneralSecurityException e) {
-      throw new CertificateException(
-          file + " is no certificate revocation list: " + e.getMessage(), e);
+      // Java's message may quote the file, which may hold a key too.
+      throw new CertificateException(file + " is no certificate revocation list, or damaged");
     }
     if (found.isEmpty()) {
       throw new CertificateException(file + " holds no certificate revocation list");
@@ -168,12 +214,7 @@ public final class PemFiles {
   /** Presents a certificate to peers that ask for one; the files as for {@link #keyPair}. */
   public static KeyManager[] keyManagers(Path certFile, Path keyFile)
       throws IOException, GeneralSecurityException {
-    KeyStore store = empty();
-    KeyPair pair = keyPair(certFile, keyFile);
-    store.setKeyEntry("key", pair.key(), new char[0], pair.chain().toArray(Certificate[]::new));
-    var factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    factory.init(store, new char[0]);
-    return factory.getKeyManagers();
+    return new KeyManager[] {new OwnCertificate(keyPair(certFile, keyFile))};
   }
 
   private static KeyStore empty() throws IOException, GeneralSecurityException {

@@ -59,25 +59,29 @@ public final class PemKey {
         throw new InvalidKeyException("the key in " + file + " has a password; store it without");
       }
       try {
-        switch (block.label()) {
-          case "PRIVATE KEY" -> {
-            return block.der();
-          }
-          case "RSA PRIVATE KEY" -> {
-            return pkcs8(KeyAlgorithm.RSA.identifier(), block.der());
-          }
-          case "EC PRIVATE KEY" -> {
-            byte[] key = block.der();
-            return pkcs8(Der.element(Der.SEQUENCE, EC, curve(key, curve)), key);
-          }
-          case "EC PARAMETERS" -> curve = block.der();
-          default -> {}
+        if (block.label().endsWith("PRIVATE KEY")) {
+          return framed(block.der(), curve);
+        }
+        if (block.label().equals("EC PARAMETERS")) {
+          curve = block.der();
         }
       } catch (IllegalArgumentException e) {
         throw new InvalidKeyException("the key in " + file + " is damaged", e);
       }
     }
     throw new InvalidKeyException(file + " holds no private key in PEM form");
+  }
+
+  /** Converts a key to PKCS#8. As in Go, the content tells the form, whatever the label says. */
+  private static byte[] framed(byte[] key, byte[] curve) {
+    ByteBuffer fields = Der.next(ByteBuffer.wrap(key), Der.SEQUENCE);
+    var _ = Der.next(fields, Der.INTEGER);
+    if (Der.follows(fields, Der.INTEGER)) {
+      return pkcs8(KeyAlgorithm.RSA.identifier(), key);
+    }
+    return Der.follows(fields, Der.OCTETS)
+        ? pkcs8(Der.element(Der.SEQUENCE, EC, curve(key, curve)), key)
+        : key;
   }
 
   static byte[] pkcs8(byte[] algorithmIdentifier, byte[] key) {

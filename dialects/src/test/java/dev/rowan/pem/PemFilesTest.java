@@ -98,6 +98,26 @@ class PemFilesTest {
   }
 
   @Test
+  void commentedAndDamagedCertificatesAreSkipped() throws Exception {
+    String other = authority("other").getCertificatePEM();
+    String commented = other.replaceAll("(?m)^", "#");
+    String damaged = other.replaceFirst("\nM", "\n!");
+    Path file =
+        file("ca.pem", commented + damaged + root.getCertificatePEM() + other.substring(0, 99));
+
+    assertThat(PemFiles.certificates(file)).containsExactly(root.getCertificate());
+  }
+
+  @Test
+  void aCertificateThatJavaCannotReadIsNamed() throws Exception {
+    String block = "-----BEGIN CERTIFICATE-----\nMAMCAQA=\n-----END CERTIFICATE-----\n";
+    Path file = file("ca.pem", root.getCertificatePEM() + block);
+
+    assertThatThrownBy(() -> PemFiles.certificates(file))
+        .hasMessageStartingWith("cannot read certificate 2 of " + file + ": ");
+  }
+
+  @Test
   void aKeyIsNoCertificate() throws Exception {
     Path key = file("k.pem", root.getPrivateKeyPEM());
 

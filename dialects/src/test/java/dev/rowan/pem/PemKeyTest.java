@@ -90,7 +90,7 @@ class PemKeyTest {
         -----END RSA PRIVATE KEY-----
         """);
     assertThatThrownBy(() -> PemKey.read(old)).hasMessageContaining("has a password");
-    Path damaged = pem("PRIVATE KEY", new byte[] {1, 2, 3});
+    Path damaged = pem("PRIVATE KEY", new byte[] {0x30, 3, 2, 1, 0});
     assertThatThrownBy(() -> PemKey.read(damaged))
         .hasMessage("the key in " + damaged + " is none of RSA, EC, EdDSA, or damaged");
     Path cut = pem("EC PRIVATE KEY", new byte[] {0x30, 5, 2, 1});
