@@ -8,11 +8,20 @@ import io.netty.handler.ssl.SslContext;
  */
 public interface PeerTls {
 
-  /** For incoming connections. Requires a certificate and checks it. */
+  /**
+   * For incoming connections. Requires a certificate and checks it. The engine's peer host is the
+   * caller's address.
+   */
   SslContext server();
 
   /** For outgoing connections. The other certificate must name the host of the address. */
   SslContext client();
+
+  /** Reports a member's address. A certificate for its host may then be taken for a member's. */
+  default void expect(String address) {}
+
+  /** Reports a handshake with a host that failed, on either side. */
+  default void failed(String host, Throwable cause) {}
 
   /** Contexts that never change. */
   record Fixed(SslContext server, SslContext client) implements PeerTls {}

@@ -143,6 +143,11 @@ public enum Flag {
       NAMES,
       "",
       "Names or addresses. A member certificate must be valid for one of them."),
+  PEER_SKIP_CLIENT_SAN_VERIFICATION(
+      PEER_TLS,
+      BOOL,
+      "",
+      "Accept a member certificate from any address. If not set, only one for a member's host."),
   PEER_AUTO_TLS(
       PEER_TLS,
       BOOL,
@@ -270,8 +275,6 @@ public enum Flag {
   LOG_ROTATION_CONFIG_JSON(Support.NO_MEANING),
   MAX_SNAPSHOTS(Support.NO_MEANING),
   MAX_WALS(Support.NO_MEANING),
-  /** {@link PeerTlsOptions} refuses false. */
-  PEER_SKIP_CLIENT_SAN_VERIFICATION(Support.NO_MEANING, BOOL, "true"),
   PRE_VOTE(Support.NO_MEANING, BOOL, "true"),
   RAFT_READ_TIMEOUT(Support.NO_MEANING),
   RAFT_WRITE_TIMEOUT(Support.NO_MEANING),

@@ -7,6 +7,7 @@ import dev.rowan.config.ServerConfig.Http;
 import dev.rowan.config.ServerConfig.Timing;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.etcd.HostPort;
 import dev.rowan.etcd.Version;
 import dev.rowan.grpc.Keepalive;
 import dev.rowan.grpc.Limits;
@@ -46,9 +47,6 @@ final class Options {
 
   /** etcd's default of --initial-advertise-peer-urls. */
   private static final String DEFAULT_PEER_URL = "http://localhost:2380";
-
-  /** A name that Java doesn't take for a host, such as a container's with an underscore. */
-  private static final Pattern NAMED = Pattern.compile("[^\\[\\]:@]+:[0-9]{1,5}");
 
   private static final Pattern ORIGIN = Pattern.compile("https?://[^/\\s]+");
   private static final Pattern HOST = Pattern.compile("[^/\\s]+");
@@ -221,17 +219,12 @@ final class Options {
     FlagValue value = flags.get(flag);
     List<URI> urls = new ArrayList<>();
     for (String part : value.list()) {
-      urls.add(url(value, part, flag == Flag.ADVERTISE_CLIENT_URLS));
+      urls.add(url(value, part));
     }
     return urls;
   }
 
-  /**
-   * Parses a URL.
-   *
-   * @param listed whether Rowan only lists it, for clients that know more names than Java allows
-   */
-  private static URI url(FlagValue value, String text, boolean listed) throws UsageException {
+  private static URI url(FlagValue value, String text) throws UsageException {
     URI url;
     try {
       url = new URI(text);
@@ -248,10 +241,8 @@ final class Options {
     boolean http = scheme.equals("http") || scheme.equals("https");
     String path = url.getRawPath();
     boolean bare = path == null || path.isEmpty() || path.equals("/");
-    boolean located =
-        url.getHost() == null
-            ? listed && NAMED.matcher(String.valueOf(url.getRawAuthority())).matches()
-            : url.getPort() >= 0 && url.getPort() <= 65535;
+    HostPort address = HostPort.find(url);
+    boolean located = address != null && address.port() >= 0;
     if (!http || !located || !bare) {
       throw value.malformed();
     }

@@ -53,7 +53,6 @@ final class PeerTlsOptions {
       notePlain(listen);
       return null;
     }
-    checkAddresses();
     if (!given && !made) {
       throw new UsageException(
           "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for "
@@ -67,13 +66,12 @@ final class PeerTlsOptions {
     return made ? selfSigned(listen, named, directory) : ofFiles();
   }
 
-  /** Rowan doesn't compare a member's address with its certificate. */
-  private void checkAddresses() throws UsageException {
-    FlagValue skipped = flags.given(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
-    if (skipped != null && !skipped.bool()) {
-      throw skipped.error(
-          " is not supported by this version of Rowan: leave it out, or set it to true");
+  private PeerTlsConfig.Callers callers() throws UsageException {
+    FlagValue skipped = flags.get(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
+    if (skipped.isEmpty()) {
+      return PeerTlsConfig.Callers.ADDRESS_OR_MEMBER;
     }
+    return skipped.bool() ? PeerTlsConfig.Callers.ANY : PeerTlsConfig.Callers.ADDRESS;
   }
 
   private PeerTlsConfig ofFiles() throws UsageException {
@@ -144,7 +142,8 @@ final class PeerTlsOptions {
         new TlsConfig(cert, key, made, members, protocols, suites),
         callCert,
         callKey,
-        flags.get(Flag.PEER_CERT_ALLOWED_CN).names());
+        flags.get(Flag.PEER_CERT_ALLOWED_CN).names(),
+        callers());
   }
 
   /** As in etcd, warns of TLS flags without an https URL. */

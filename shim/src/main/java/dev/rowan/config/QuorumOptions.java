@@ -3,6 +3,7 @@ package dev.rowan.config;
 import dev.rowan.config.ServerConfig.Addresses;
 import dev.rowan.config.ServerConfig.Timing;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.etcd.HostPort;
 import dev.rowan.grpc.Limits;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
@@ -250,14 +251,14 @@ final class QuorumOptions {
       advertised.add(url(given, part));
     }
     for (PeerUrl url : self.peerUrls()) {
-      if (!advertised.contains(url)) {
+      if (advertised.stream().noneMatch(url::isSamePlace)) {
         throw cluster.error(
             " has %s=%s but missing from %s=%s"
                 .formatted(self.name(), url, given.label(), given.text()));
       }
     }
     for (PeerUrl url : advertised) {
-      if (!self.peerUrls().contains(url)) {
+      if (self.peerUrls().stream().noneMatch(url::isSamePlace)) {
         throw given.error(
             " has %s but missing from %s=%s".formatted(url, cluster.label(), text(List.of(self))));
       }
@@ -274,8 +275,7 @@ final class QuorumOptions {
     }
     for (URI client : addresses.listen()) {
       if (listen.port() != 0
-          && client.getPort() == listen.port()
-          && listen.host().equals(client.getHost())) {
+          && new HostPort(listen.host(), listen.port()).equals(HostPort.find(client))) {
         throw flags.contradiction(
             Flag.LISTEN_PEER_URLS,
             Flag.LISTEN_CLIENT_URLS,

@@ -1,6 +1,7 @@
 package dev.rowan.config;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.etcd.HostPort;
 import dev.rowan.transfer.LiveSource;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -66,7 +67,7 @@ final class RemoteOptions {
       URI url = new URI(whole);
       String path = url.getPath();
       boolean http = List.of("http", "https").contains(url.getScheme());
-      if (http && url.getHost() != null && url.getUserInfo() == null && path.matches("/?")) {
+      if (http && HostPort.find(url) != null && !whole.contains("@") && path.matches("/?")) {
         return url;
       }
     } catch (URISyntaxException e) {

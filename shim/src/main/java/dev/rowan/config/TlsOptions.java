@@ -1,6 +1,7 @@
 package dev.rowan.config;
 
 import dev.rowan.config.ServerConfig.Addresses;
+import dev.rowan.etcd.HostPort;
 import dev.rowan.tls.CipherSuites;
 import dev.rowan.tls.TlsConfig;
 import java.net.URI;
@@ -72,7 +73,7 @@ final class TlsOptions {
         : new TlsConfig(
             certificates.resolve("cert.pem"),
             certificates.resolve("key.pem"),
-            new TlsConfig.SelfSigned(years, hosts(listened().map(URI::getHost))),
+            new TlsConfig.SelfSigned(years, hosts(listened().map(TlsOptions::host))),
             clients,
             protocols,
             suites);
@@ -170,7 +171,7 @@ final class TlsOptions {
   static List<String> hosts(Stream<String> named) {
     List<String> hosts = new ArrayList<>();
     named
-        .filter(host -> host != null && !host.isEmpty())
+        .filter(host -> !host.isEmpty())
         .map(host -> host.replace("[", "").replace("]", ""))
         .filter(host -> !hosts.contains(host))
         .forEach(hosts::add);
@@ -178,6 +179,12 @@ final class TlsOptions {
       Stream.of("localhost", "127.0.0.1").filter(host -> !hosts.contains(host)).forEach(hosts::add);
     }
     return hosts;
+  }
+
+  /** Empty for the path of a unix socket. */
+  private static String host(URI url) {
+    HostPort address = HostPort.find(url);
+    return address == null ? "" : address.host();
   }
 
   private Stream<URI> listened() {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Flags about traces. */
 final class TracingOptions {
   private static final Pattern ADDRESS =
-      Pattern.compile("(?:[A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+]):([0-9]{1,5})");
+      Pattern.compile("(?:[A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+]):([0-9]{1,5})");
 
   private static final int PORT_MAX = 65_535;
 

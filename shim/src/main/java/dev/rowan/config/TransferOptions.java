@@ -3,6 +3,7 @@ package dev.rowan.config;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.etcd.HostPort;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.snapshot.RestoreSource;
 import dev.rowan.transfer.LiveSource;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}. */
@@ -27,9 +27,6 @@ final class TransferOptions {
 
   private static final String KINE = "kine:";
   private static final String AT = "at";
-
-  /** A host that Java's URLs don't know: Compose gives containers names with an underscore. */
-  private static final Pattern CONTAINER = Pattern.compile("[\\w.-]+(:[0-9]{1,5})?");
 
   /** The server's flags that locate the store. */
   private static final Set<Flag> STORE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME);
@@ -246,21 +243,10 @@ final class TransferOptions {
     } catch (URISyntaxException e) {
       throw new UsageException("--from is not a URL such as http://127.0.0.1:2379");
     }
-    String authority = uri.getRawAuthority();
-    boolean container =
-        uri.getHost() == null && authority != null && CONTAINER.matcher(authority).matches();
-    String path = uri.getPath();
-    if ((uri.getHost() == null && !container)
-        || uri.getUserInfo() != null
-        || !(path.isEmpty() || path.equals("/"))) {
+    if (HostPort.find(uri) == null || from.contains("@") || !uri.getPath().matches("/?")) {
       throw new UsageException(
           "--from must be like http://127.0.0.1:2379, without a path or a user; set the user with"
               + " --user");
-    }
-    if (container && uri.getScheme().equals("https")) {
-      throw new UsageException(
-          "--from: Java accepts no certificate for a name with an underscore; use the etcd's"
-              + " address or another name");
     }
     return uri;
   }

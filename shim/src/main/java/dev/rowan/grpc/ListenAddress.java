@@ -1,6 +1,8 @@
 package dev.rowan.grpc;
 
+import dev.rowan.etcd.HostPort;
 import dev.rowan.etcd.StartException;
+import dev.rowan.raft.HostAddresses;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -30,7 +32,7 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     List<ListenAddress> found = new ArrayList<>();
     for (URI url : urls) {
       SocketAddress address = isUnix(url) ? new DomainSocketAddress(path(url)) : inet(url);
-      if (!isUnix(url) && url.getPort() == 0) {
+      if (!isUnix(url) && HostPort.of(url).port() == 0) {
         // Each of these URLs gets a port of its own.
         found.add(new ListenAddress(address, List.of(url)));
       } else {
@@ -43,7 +45,8 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
   }
 
   private static InetSocketAddress inet(URI url) throws StartException {
-    var address = new InetSocketAddress(url.getHost(), url.getPort());
+    HostPort named = HostPort.of(url);
+    InetSocketAddress address = HostAddresses.local(named.host(), named.port());
     if (address.isUnresolved()) {
       throw new StartException("cannot listen on " + url + ": unknown host");
     }
@@ -81,7 +84,8 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     return urls.stream()
         .map(url ->
             socket instanceof InetSocketAddress inet && !unix()
-                ? URI.create(url.getScheme() + "://" + url.getHost() + ":" + inet.getPort())
+                ? URI.create(
+                    url.getScheme() + "://" + HostPort.of(url).host() + ":" + inet.getPort())
                 : url)
         .toList();
   }

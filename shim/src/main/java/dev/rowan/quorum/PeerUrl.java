@@ -1,5 +1,9 @@
 package dev.rowan.quorum;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,6 +37,24 @@ public record PeerUrl(boolean secure, String host, int port) {
   /** The address to connect to: {@code host:port}. */
   public String address() {
     return host + ":" + port;
+  }
+
+  /**
+   * Whether another URL leads to the same port. As in etcd, hosts that are written differently are
+   * looked up.
+   */
+  public boolean isSamePlace(PeerUrl other) {
+    if (secure != other.secure || port != other.port) {
+      return false;
+    }
+    try {
+      return host.equalsIgnoreCase(other.host)
+          || !Collections.disjoint(
+              List.of(InetAddress.getAllByName(host)),
+              List.of(InetAddress.getAllByName(other.host)));
+    } catch (UnknownHostException e) {
+      return false;
+    }
   }
 
   /** The URL as etcd writes it and hashes it into ids. */

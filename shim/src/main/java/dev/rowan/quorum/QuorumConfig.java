@@ -2,6 +2,7 @@ package dev.rowan.quorum;
 
 import dev.rowan.etcd.StartException;
 import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.raft.HostAddresses;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.PeerTls;
@@ -105,7 +106,12 @@ public record QuorumConfig(
    * @throws StartException naming the unusable file and the reason
    */
   public @Nullable PeerTls openTls() throws StartException {
-    return tls == null ? null : PeerContexts.open(tls);
+    if (tls == null) {
+      return null;
+    }
+    PeerContexts contexts = PeerContexts.open(tls);
+    members.forEach(member -> contexts.expect(member.address()));
+    return contexts;
   }
 
   /**
@@ -185,6 +191,6 @@ public record QuorumConfig(
   }
 
   private InetSocketAddress listenAddress() {
-    return new InetSocketAddress(listen.host().replaceAll("[\\[\\]]", ""), listen.port());
+    return HostAddresses.local(listen.host().replaceAll("[\\[\\]]", ""), listen.port());
   }
 }

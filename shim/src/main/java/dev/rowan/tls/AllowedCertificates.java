@@ -1,6 +1,8 @@
 package dev.rowan.tls;
 
+import dev.rowan.pem.LenientCertificates;
 import dev.rowan.pem.PemFiles;
+import dev.rowan.tls.GoRules.Purpose;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.Socket;
@@ -18,29 +20,55 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the certificate of a client or of another member: a trusted authority must have issued it,
- * nothing of its chain may be revoked, and its names must be allowed. Immutable.
+ * Checks the certificate of a client, a server or another member: its chain must be valid ({@link
+ * Authorities}), nothing of it may be revoked, and its names must be allowed. Immutable.
  */
-final class AllowedCertificates extends X509ExtendedTrustManager {
+public final class AllowedCertificates extends X509ExtendedTrustManager {
   private final String peer;
-  private final X509ExtendedTrustManager issuers;
+  private final Authorities authorities;
   private final Set<BigInteger> revoked;
   private final List<String> hostnames;
   private final List<String> commonNames;
+  private final Place place;
+
+  /** Checks that a certificate belongs at the other end of a connection. */
+  interface Place {
+    /**
+     * Checks the names of a certificate that is otherwise valid.
+     *
+     * @param host the name or address of the other end; null if it is unknown
+     */
+    void check(CertificateNames names, Purpose purpose, @Nullable String host)
+        throws CertificateException;
+  }
 
   /**
    * Reads the authorities and the revoked certificates.
    *
-   * @param peer "client" or "member", for messages
+   * @param peer "client", "server" or "member", for messages
    * @param commonNames the certificate must have one of them; empty for any
    */
-  AllowedCertificates(String peer, TlsConfig.Clients allowed, List<String> commonNames)
+  AllowedCertificates(String peer, TlsConfig.Clients allowed, List<String> commonNames, Place place)
       throws IOException, GeneralSecurityException {
+    LenientCertificates.install();
     this.peer = peer;
-    this.issuers = PemFiles.issuers(allowed.trustedCaFile());
+    this.authorities = new Authorities(allowed.trustedCaFile());
     this.revoked = revoked(allowed.crlFile());
     this.hostnames = allowed.allowedHostnames();
     this.commonNames = List.copyOf(commonNames);
+    this.place = place;
+  }
+
+  /**
+   * Accepts the servers that etcdctl accepts for a host.
+   *
+   * @param caFile null for the roots that Java trusts
+   */
+  public static X509ExtendedTrustManager ofServer(@Nullable Path caFile, String host)
+      throws IOException, GeneralSecurityException {
+    var allowed = new TlsConfig.Clients(true, caFile, null, List.of());
+    return new AllowedCertificates(
+        "server", allowed, List.of(), (names, _, _) -> names.require(host));
   }
 
   /** Reads the revoked serial numbers. Ignores who issued them, as etcd does. */
@@ -56,8 +84,9 @@ final class AllowedCertificates extends X509ExtendedTrustManager {
     return serials;
   }
 
-  /** Checks revocation and names, which the trust manager of the issuers doesn't know. */
-  private void check(X509Certificate[] chain) throws CertificateException {
+  private void check(X509Certificate[] chain, Purpose purpose, @Nullable String host)
+      throws CertificateException {
+    authorities.check(List.of(chain), purpose);
     for (X509Certificate certificate : chain) {
       if (revoked.contains(certificate.getSerialNumber())) {
         throw new CertificateException(
@@ -66,64 +95,55 @@ final class AllowedCertificates extends X509ExtendedTrustManager {
                 + " is revoked");
       }
     }
-    X509Certificate leaf = chain[0];
-    boolean named =
-        commonNames.isEmpty()
-            || commonNames.contains(SubjectNames.commonName(leaf.getSubjectX500Principal()));
-    if (!named || !hasHostname(leaf)) {
+    CertificateNames names = CertificateNames.of(chain[0]);
+    String commonName = SubjectNames.commonName(chain[0].getSubjectX500Principal());
+    if (!(commonNames.isEmpty() || commonNames.contains(commonName))
+        || !(hostnames.isEmpty() || hostnames.stream().anyMatch(names::match))) {
       throw new CertificateException(
-          "the " + peer + "'s certificate has none of the allowed names");
+          "the %s's certificate has none of the allowed names: its common name is \"%s\", its hosts are %s"
+              .formatted(peer, commonName, names));
     }
-  }
-
-  private boolean hasHostname(X509Certificate leaf) throws CertificateException {
-    return hostnames.isEmpty() || hostnames.stream().anyMatch(CertificateNames.of(leaf)::match);
+    place.check(names, purpose, host);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    issuers.checkClientTrusted(chain, authType);
-    check(chain);
+    check(chain, Purpose.CLIENT, null);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    issuers.checkClientTrusted(chain, authType, socket);
-    check(chain);
+    check(chain, Purpose.CLIENT, null);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    issuers.checkClientTrusted(chain, authType, engine);
-    check(chain);
+    check(chain, Purpose.CLIENT, engine.getPeerHost());
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    issuers.checkServerTrusted(chain, authType);
-    check(chain);
+    check(chain, Purpose.SERVER, null);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    issuers.checkServerTrusted(chain, authType, socket);
-    check(chain);
+    check(chain, Purpose.SERVER, null);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    issuers.checkServerTrusted(chain, authType, engine);
-    check(chain);
+    check(chain, Purpose.SERVER, engine.getPeerHost());
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return issuers.getAcceptedIssuers();
+    return authorities.certificates();
   }
 }

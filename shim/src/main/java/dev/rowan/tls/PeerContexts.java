@@ -1,15 +1,22 @@
 package dev.rowan.tls;
 
 import dev.rowan.etcd.StartException;
+import dev.rowan.pem.LenientCertificates;
 import dev.rowan.pem.PemFiles;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
+import dev.rowan.tls.GoRules.Purpose;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +25,15 @@ import org.jspecify.annotations.Nullable;
  * ({@link FromFiles}); members open few. Safe for any thread.
  */
 public final class PeerContexts implements PeerTls {
+  private final PeerTlsConfig config;
+  private final Set<String> memberHosts = ConcurrentHashMap.newKeySet();
+  private final FailedHandshakes failures = new FailedHandshakes();
   private final FromFiles<PeerTls> contexts;
 
-  private PeerContexts(FromFiles<PeerTls> contexts) {
-    this.contexts = contexts;
+  private PeerContexts(PeerTlsConfig config) throws StartException {
+    this.config = config;
+    List<Path> calling = List.of(config.callCertFile(), config.callKeyFile());
+    contexts = FromFiles.open(config.own(), calling, this::read);
   }
 
   /**
@@ -30,8 +42,7 @@ public final class PeerContexts implements PeerTls {
    * @throws StartException naming the file that cannot be used, and why
    */
   public static PeerContexts open(PeerTlsConfig config) throws StartException {
-    List<Path> calling = List.of(config.callCertFile(), config.callKeyFile());
-    return new PeerContexts(FromFiles.open(config.own(), calling, () -> read(config)));
+    return new PeerContexts(config);
   }
 
   @Override
@@ -44,11 +55,42 @@ public final class PeerContexts implements PeerTls {
     return contexts.current().client();
   }
 
-  private static PeerTls read(PeerTlsConfig config) throws IOException, GeneralSecurityException {
+  @Override
+  public void expect(String address) {
+    memberHosts.add(PeerAddress.parse(address).getHostString());
+  }
+
+  @Override
+  public void failed(String host, Throwable cause) {
+    failures.log(host, cause);
+  }
+
+  /** A member must be the host that was dialled, or fit the address that it comes from. */
+  private void checkPlace(CertificateNames names, Purpose purpose, @Nullable String host)
+      throws CertificateException {
+    if (purpose == Purpose.SERVER) {
+      names.require(host == null ? "" : host);
+      return;
+    }
+    boolean excused =
+        switch (config.callers()) {
+          case ANY -> true;
+          case ADDRESS_OR_MEMBER -> memberHosts.stream().anyMatch(names::match);
+          case ADDRESS -> false;
+        };
+    if (!excused && (host == null || !names.fit(InetAddress.ofLiteral(host)))) {
+      throw new CertificateException(
+          "the member's certificate is for %s, but it connects from %s; add the address to it, or set --peer-skip-client-san-verification"
+              .formatted(names, host));
+    }
+  }
+
+  private PeerTls read() throws IOException, GeneralSecurityException {
     TlsConfig own = config.own();
     TrustManager members =
         own.selfSigned() == null
-            ? new AllowedCertificates("member", own.clients(), config.allowedCommonNames())
+            ? new AllowedCertificates(
+                "member", own.clients(), config.allowedCommonNames(), this::checkPlace)
             : null;
     SslContext server = TlsFiles.server(own, own.clients().required() ? members : null).build();
     return new PeerTls.Fixed(server, client(config, members));
@@ -57,14 +99,16 @@ public final class PeerContexts implements PeerTls {
   /** Accepts every certificate if members use self-signed ones, which prove nothing, as in etcd. */
   private static SslContext client(PeerTlsConfig config, @Nullable TrustManager members)
       throws IOException, GeneralSecurityException {
-    PemFiles.KeyPair pair = PemFiles.keyPair(config.callCertFile(), config.callKeyFile());
-    SslContextBuilder builder = SslContextBuilder.forClient().keyManager(pair.key(), pair.chain());
+    SslContextBuilder builder =
+        SslContextBuilder.forClient()
+            .keyManager(PemFiles.keyManagers(config.callCertFile(), config.callKeyFile())[0])
+            // AllowedCertificates compares the names.
+            .endpointIdentificationAlgorithm("");
     if (members == null) {
-      builder
-          .trustManager(InsecureTrustManagerFactory.INSTANCE)
-          .endpointIdentificationAlgorithm("");
+      LenientCertificates.install();
+      builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
     } else {
-      builder.trustManager(members).endpointIdentificationAlgorithm("HTTPS");
+      builder.trustManager(members);
     }
     return TlsFiles.restricted(builder, config.own()).build();
   }

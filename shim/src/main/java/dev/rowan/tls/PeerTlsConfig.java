@@ -13,9 +13,26 @@ import java.util.List;
  * @param callKeyFile PEM: its key
  * @param allowedCommonNames a member's certificate must have one of them; empty for any. Excludes
  *     allowed host names
+ * @param callers how a certificate is compared with the address that it comes from
  */
 public record PeerTlsConfig(
-    TlsConfig own, Path callCertFile, Path callKeyFile, List<String> allowedCommonNames) {
+    TlsConfig own,
+    Path callCertFile,
+    Path callKeyFile,
+    List<String> allowedCommonNames,
+    Callers callers) {
+  /** The values of --peer-skip-client-san-verification. */
+  public enum Callers {
+    /** True: the names aren't compared. */
+    ANY,
+    /**
+     * Not set: as {@link #ADDRESS}, but a certificate for a member's host may come from anywhere.
+     */
+    ADDRESS_OR_MEMBER,
+    /** False: the names must fit the address, as in etcd. */
+    ADDRESS
+  }
+
   public PeerTlsConfig {
     allowedCommonNames = List.copyOf(allowedCommonNames);
   }

@@ -1,7 +1,7 @@
 package dev.rowan.tls;
 
 import dev.rowan.etcd.StartException;
-import io.netty.util.NetUtil;
+import dev.rowan.pem.Der;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -18,11 +18,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,11 +111,9 @@ final class SelfSignedCertificate {
   }
 
   private static List<String> command(TlsConfig.SelfSigned asked, Path store) {
-    String names =
-        asked.hosts().stream()
-            .map(host ->
-                (NetUtil.isValidIpV4Address(host) || host.contains(":") ? "ip:" : "dns:") + host)
-            .collect(Collectors.joining(","));
+    // In DER, because keytool rejects names with an underscore or a final dot.
+    byte[] names =
+        Der.element(Der.SEQUENCE, asked.hosts().stream().map(CertificateNames::encode).toList());
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
         "-J-Xmx64m",
@@ -138,7 +136,7 @@ final class SelfSignedCertificate {
         "-ext",
         "ExtendedKeyUsage=serverAuth,clientAuth",
         "-ext",
-        "SubjectAlternativeName=" + names,
+        "2.5.29.17=" + HexFormat.of().formatHex(names),
         "-storetype",
         "PKCS12",
         "-keystore",

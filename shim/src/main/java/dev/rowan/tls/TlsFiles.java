@@ -42,7 +42,9 @@ final class TlsFiles {
   static Contexts contexts(TlsConfig config) throws IOException, GeneralSecurityException {
     TlsConfig.Clients clients = config.clients();
     TrustManager trusted =
-        clients.required() ? new AllowedCertificates("client", clients, List.of()) : null;
+        clients.required()
+            ? new AllowedCertificates("client", clients, List.of(), (_, _, _) -> {})
+            : null;
     SslContextBuilder builder = server(config, trusted);
     return new Contexts(
         builder
@@ -70,8 +72,8 @@ final class TlsFiles {
    */
   static SslContextBuilder server(TlsConfig config, @Nullable TrustManager trusted)
       throws IOException, GeneralSecurityException {
-    PemFiles.KeyPair pair = PemFiles.keyPair(config.certFile(), config.keyFile());
-    SslContextBuilder builder = SslContextBuilder.forServer(pair.key(), pair.chain());
+    SslContextBuilder builder =
+        SslContextBuilder.forServer(PemFiles.keyManagers(config.certFile(), config.keyFile())[0]);
     if (trusted != null) {
       builder
           .clientAuth(ClientAuth.REQUIRE)

@@ -1,6 +1,10 @@
 package dev.rowan.tracing;
 
+import dev.rowan.etcd.HostPort;
 import dev.rowan.grpc.CallTracers;
+import dev.rowan.grpc.HostChannels;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.opentelemetry.api.common.AttributeKey;
@@ -18,6 +22,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,27 +50,36 @@ public final class Tracing implements CallTracers, AutoCloseable {
 
   private final SdkTracerProvider provider;
   private final Tracer tracer;
+  private final Runnable disconnect;
 
-  private Tracing(SdkTracerProvider provider) {
+  private Tracing(SdkTracerProvider provider, Runnable disconnect) {
+    this.disconnect = disconnect;
     this.provider = provider;
     this.tracer = provider.get(SCOPE);
   }
 
   /** Starts tracing. The collector may start later. */
+  @SuppressWarnings("deprecation") // The exporter's own channel rejects names with an underscore.
   public static Tracing open(TracingConfig config) {
-    String endpoint = "http://" + config.collector();
-    var exporter = OtlpGrpcSpanExporter.builder().setEndpoint(endpoint).build();
-    return to(BatchSpanProcessor.builder(exporter).build(), config);
+    HostPort collector = HostPort.of(URI.create("//" + config.collector()));
+    ManagedChannel channel =
+        HostChannels.to(collector, InsecureChannelCredentials.create()).build();
+    var exporter = OtlpGrpcSpanExporter.builder().setChannel(channel).build();
+    return new Tracing(
+        provider(BatchSpanProcessor.builder(exporter).build(), config), channel::shutdownNow);
   }
 
   /** Starts tracing with another destination than the collector. */
   static Tracing to(SpanProcessor spans, TracingConfig config) {
-    return new Tracing(
-        SdkTracerProvider.builder()
-            .addSpanProcessor(spans)
-            .setResource(Resource.getDefault().merge(Resource.create(instance(config))))
-            .setSampler(Sampler.parentBased(sampler(config.samplingRate())))
-            .build());
+    return new Tracing(provider(spans, config), () -> {});
+  }
+
+  private static SdkTracerProvider provider(SpanProcessor spans, TracingConfig config) {
+    return SdkTracerProvider.builder()
+        .addSpanProcessor(spans)
+        .setResource(Resource.getDefault().merge(Resource.create(instance(config))))
+        .setSampler(Sampler.parentBased(sampler(config.samplingRate())))
+        .build();
   }
 
   private static Attributes instance(TracingConfig config) {
@@ -123,5 +137,6 @@ public final class Tracing implements CallTracers, AutoCloseable {
   @Override
   public void close() {
     provider.shutdown().join(CLOSE_MAX.toMillis(), TimeUnit.MILLISECONDS);
+    disconnect.run();
   }
 }

@@ -1,6 +1,8 @@
 package dev.rowan.transfer;
 
 import dev.rowan.etcd.EtcdError;
+import dev.rowan.etcd.HostPort;
+import dev.rowan.grpc.HostChannels;
 import dev.rowan.pem.PemFiles;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
 import dev.rowan.proto.etcdserverpb.AuthenticateRequest;
@@ -17,10 +19,10 @@ import dev.rowan.proto.etcdserverpb.SnapshotRequest;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.snapshot.SnapshotException;
+import dev.rowan.tls.AllowedCertificates;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
-import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -30,8 +32,6 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -67,7 +67,7 @@ public final class LiveEtcd implements AutoCloseable {
   /** Connects, and logs in if there is a user. */
   public static LiveEtcd connect(LiveSource source) throws SnapshotException {
     ManagedChannel connection =
-        Grpc.newChannelBuilderForAddress(host(source), source.port(), credentials(source))
+        HostChannels.to(new HostPort(source.host(), source.port()), credentials(source))
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .build();
@@ -79,25 +79,14 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  /** The host as gRPC takes it: by its address if the name has an underscore. */
-  private static String host(LiveSource source) throws SnapshotException {
-    if (source.endpoint().getHost() != null) {
-      return source.host();
-    }
-    try {
-      return InetAddress.getByName(source.host()).getHostAddress();
-    } catch (UnknownHostException e) {
-      throw new SnapshotException("connecting to " + source + ": unknown host", e);
-    }
-  }
-
   private static ChannelCredentials credentials(LiveSource source) throws SnapshotException {
     if (source.endpoint().getScheme().equals("http")) {
       return InsecureChannelCredentials.create();
     }
     try {
       TlsChannelCredentials.Builder tls =
-          TlsChannelCredentials.newBuilder().trustManager(PemFiles.issuers(source.caCert()));
+          TlsChannelCredentials.newBuilder()
+              .trustManager(AllowedCertificates.ofServer(source.caCert(), source.host()));
       if (source.cert() != null && source.key() != null) {
         tls.keyManager(PemFiles.keyManagers(source.cert(), source.key()));
       }

@@ -1,6 +1,7 @@
 package dev.rowan.transfer;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.etcd.HostPort;
 import java.net.URI;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +24,13 @@ public record LiveSource(
     ByteString prefix) {
   private static final int DEFAULT_PORT = 2379;
 
-  /** The host, also if its name has an underscore: then {@link URI#getHost} returns null. */
   String host() {
-    return endpoint.getRawAuthority().replaceFirst(":[0-9]*$", "");
+    return HostPort.of(endpoint).host();
   }
 
   int port() {
-    String port = endpoint.getRawAuthority().substring(host().length());
-    return port.length() > 1 ? Integer.parseInt(port.substring(1)) : DEFAULT_PORT;
+    int port = HostPort.of(endpoint).port();
+    return port < 0 ? DEFAULT_PORT : port;
   }
 
   /** Omits the password. */

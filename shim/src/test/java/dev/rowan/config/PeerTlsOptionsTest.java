@@ -112,9 +112,6 @@ class PeerTlsOptionsTest {
             + " https://10.0.0.1:2380, or --peer-auto-tls",
         "--peer-cert-allowed-cn=x --peer-cert-allowed-hostname=y | --peer-cert-allowed-cn and"
             + " --peer-cert-allowed-hostname cannot be used together",
-        "--peer-auto-tls --peer-skip-client-san-verification=false |"
-            + " --peer-skip-client-san-verification is not supported by this version of Rowan:"
-            + " leave it out, or set it to true",
         "--peer-auto-tls --peer-trusted-ca-file=x | --peer-auto-tls and --peer-trusted-ca-file"
             + " cannot be used together",
         "--peer-auto-tls --peer-client-cert-auth | --peer-auto-tls and --peer-client-cert-auth"

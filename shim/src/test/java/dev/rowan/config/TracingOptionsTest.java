@@ -30,7 +30,8 @@ class TracingOptionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"collector.traces.svc:4317", "10.0.0.1:1", "[::1]:65535"})
+  @ValueSource(
+      strings = {"otel_collector:4317", "collector.traces.svc:4317", "10.0.0.1:1", "[::1]:65535"})
   void addressesAreHostsAndPorts(String address) throws UsageException {
     String line = "--enable-distributed-tracing --distributed-tracing-address=" + address;
 
@@ -45,7 +46,6 @@ class TracingOptionsTest {
         "--distributed-tracing-address=localhost",
         "--distributed-tracing-address=localhost:0",
         "--distributed-tracing-address=localhost:65536",
-        "--distributed-tracing-address=otel_collector:4317",
         "--distributed-tracing-address=::1:4317",
         "--distributed-tracing-sampling-rate=-1",
         "--distributed-tracing-sampling-rate=1000001",

@@ -70,7 +70,7 @@ class TransferOptionsTest {
 
   /** Compose gives such names to containers. */
   @ParameterizedTest
-  @ValueSource(strings = {"http://my_etcd:2379", "http://my_etcd", "http://a.b_c-1:1/"})
+  @ValueSource(strings = {"http://my_etcd:2379", "https://my_etcd", "http://a.b_c-1:1/"})
   void theNameOfAnEtcdMayHaveAnUnderscore(String url) throws Exception {
     Invocation.LiveImport read = (Invocation.LiveImport) parse("import --from " + url);
 
@@ -149,7 +149,6 @@ class TransferOptionsTest {
         "import --from http:///|--from must be like http://127.0.0.1:2379, without a path",
         "import --from http://u:p@h:1|set the user with --user",
         "import --from http://u:p@my_h:1|set the user with --user",
-        "import --from https://my_h:1|Java accepts no certificate for a name with an underscore",
         "import --from kine:k.db|--from must be a URL",
         "import --from kine:|--from must be a URL",
         "import --from http://h:1 --endpoint=x|the endpoint's scheme",

@@ -2,6 +2,7 @@ package dev.rowan.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -10,13 +11,17 @@ class CertificateNamesTest {
   private static final CertificateNames NAMES =
       new CertificateNames(
           List.of("a.example", "*.b.example", "C.Example."),
-          List.of("10.0.0.1", "0:0:0:0:0:0:0:1"));
+          List.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("::1")));
 
   @ParameterizedTest
   @CsvSource({
     "a.example, true",
     "A.EXAMPLE., true",
-    "c.example, true",
+    "c.example, false",
+    "c.example., true",
+    "x_1.b.example, true",
+    "*.b.example, true",
+    "[::1], true",
     "x.a.example, false",
     "x.b.example, true",
     "b.example, false",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.etcd.StartException;
 import dev.rowan.raft.PeerTls;
+import dev.rowan.tls.PeerTlsConfig.Callers;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.X509Bundle;
@@ -122,7 +123,8 @@ class PeerContextsTest {
             serving.get(0), serving.get(1), null, required(null, List.of()), PROTOCOLS, List.of());
     PeerTls tls =
         PeerContexts.open(
-            new PeerTlsConfig(own, calling.get(0), calling.get(1), List.of("caller", "server")));
+            new PeerTlsConfig(
+                own, calling.get(0), calling.get(1), List.of("caller", "server"), Callers.ADDRESS));
     PeerTls onlyServers = open(serving, required(null, List.of()), List.of("server"));
 
     connect(tls, tls, "localhost");
@@ -189,13 +191,13 @@ class PeerContextsTest {
       TlsConfig.Clients members,
       List<String> names) {
     TlsConfig own = new TlsConfig(files.get(0), files.get(1), made, members, PROTOCOLS, List.of());
-    return new PeerTlsConfig(own, files.get(0), files.get(1), names);
+    return new PeerTlsConfig(own, files.get(0), files.get(1), names, Callers.ADDRESS);
   }
 
   /** Runs a handshake to its end. Throws if either side refuses the other. */
   private static void connect(PeerTls from, PeerTls to, String host) throws SSLException {
     SSLEngine client = from.client().newEngine(ByteBufAllocator.DEFAULT, host, 2380);
-    SSLEngine server = to.server().newEngine(ByteBufAllocator.DEFAULT);
+    SSLEngine server = to.server().newEngine(ByteBufAllocator.DEFAULT, "127.0.0.1", 1);
     ByteBuffer toServer = ByteBuffer.allocate(1 << 16);
     ByteBuffer toClient = ByteBuffer.allocate(1 << 16);
     client.beginHandshake();

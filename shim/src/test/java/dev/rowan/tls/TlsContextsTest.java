@@ -7,6 +7,7 @@ import dev.rowan.etcd.StartException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.X509Bundle;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -88,7 +89,7 @@ class TlsContextsTest {
         new TlsConfig(
             certFile,
             keyFile,
-            new TlsConfig.SelfSigned(2, List.of("localhost", "127.0.0.1", "::1")),
+            new TlsConfig.SelfSigned(2, List.of("etcd_1", "1a.2b.", "127.0.0.1", "::1")),
             ANYBODY,
             PROTOCOLS,
             List.of());
@@ -103,7 +104,9 @@ class TlsContextsTest {
     }
     assertThat(CertificateNames.of(certificate))
         .isEqualTo(
-            new CertificateNames(List.of("localhost"), List.of("127.0.0.1", "0:0:0:0:0:0:0:1")));
+            new CertificateNames(
+                List.of("etcd_1", "1a.2b."),
+                List.of(InetAddress.ofLiteral("127.0.0.1"), InetAddress.ofLiteral("::1"))));
     assertThat(
             Duration.between(
                 certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant()))

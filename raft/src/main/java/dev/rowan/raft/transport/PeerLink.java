@@ -19,7 +19,6 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.ssl.SslHandler;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -129,10 +128,7 @@ public final class PeerLink implements AutoCloseable {
               @Override
               protected void initChannel(Channel made) {
                 if (tls != null) {
-                  SslHandler handler =
-                      tls.client()
-                          .newHandler(made.alloc(), target.getHostString(), target.getPort());
-                  made.pipeline().addLast(handler);
+                  PeerHandshakes.dial(made, tls, target);
                 }
                 made.pipeline().addLast(Frame.decoder(frameBytesMax));
                 made.pipeline().addLast(replies);

@@ -39,6 +39,9 @@ public final class PeerLinks implements AutoCloseable {
 
   /** Sets a member's address. A changed address closes the connections to the old one. */
   public void address(long peerId, String address) {
+    if (config.tls() != null) {
+      config.tls().expect(address);
+    }
     String old = addresses.put(peerId, address);
     if (old != null && !old.equals(address)) {
       Stream.of(links.get(peerId), large.get(peerId))

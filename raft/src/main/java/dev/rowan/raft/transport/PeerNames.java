@@ -1,52 +1,63 @@
 package dev.rowan.raft.transport;
 
+import dev.rowan.raft.HostAddresses;
+import io.netty.resolver.AbstractAddressResolver;
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
-import io.netty.resolver.InetNameResolver;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Promise;
-import java.net.InetAddress;
+import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Looks up the names of other members on threads that may wait. Netty's default does it on the
- * event loop, which is the Raft thread: a name server that doesn't answer would cost the leader.
+ * event loop, which is the Raft thread: a name server that doesn't answer would cost the leader. Of
+ * several addresses, it takes one that answers.
  */
-final class PeerNames extends InetNameResolver {
+final class PeerNames extends AbstractAddressResolver<InetSocketAddress> {
   static final AddressResolverGroup<InetSocketAddress> GROUP =
       new AddressResolverGroup<>() {
         @Override
         protected AddressResolver<InetSocketAddress> newResolver(EventExecutor executor) {
-          return new PeerNames(executor).asAddressResolver();
+          return new PeerNames(executor);
         }
       };
 
+  /** Time for one of several addresses to answer. */
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
+
   private PeerNames(EventExecutor executor) {
-    super(executor);
+    super(executor, InetSocketAddress.class);
   }
 
   @Override
-  protected void doResolve(String host, Promise<InetAddress> address) {
-    PeerThreads.lookup()
-        .start(() -> {
-          try {
-            address.setSuccess(InetAddress.getByName(host));
-          } catch (UnknownHostException e) {
-            address.setFailure(e);
-          }
-        });
+  protected boolean doIsResolved(InetSocketAddress address) {
+    return !address.isUnresolved();
   }
 
   @Override
-  protected void doResolveAll(String host, Promise<List<InetAddress>> addresses) {
+  protected void doResolve(InetSocketAddress name, Promise<InetSocketAddress> address) {
+    lookUp(name, address, found -> found);
+  }
+
+  @Override
+  protected void doResolveAll(InetSocketAddress name, Promise<List<InetSocketAddress>> addresses) {
+    lookUp(name, addresses, List::of);
+  }
+
+  private static <T> void lookUp(
+      InetSocketAddress name, Promise<T> result, Function<InetSocketAddress, T> form) {
     PeerThreads.lookup()
         .start(() -> {
           try {
-            addresses.setSuccess(List.of(InetAddress.getAllByName(host)));
-          } catch (UnknownHostException e) {
-            addresses.setFailure(e);
+            result.setSuccess(
+                form.apply(
+                    HostAddresses.answering(name.getHostString(), name.getPort(), ANSWER_MAX)));
+          } catch (IOException e) {
+            result.setFailure(e);
           }
         });
   }

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,7 +141,7 @@ public final class PeerServer implements AutoCloseable {
     protected void initChannel(Channel channel) {
       open.add(channel);
       if (tls != null) {
-        channel.pipeline().addLast(tls.server().newHandler(channel.alloc()));
+        PeerHandshakes.accept(channel, tls);
       }
       channel.pipeline().addLast(Frame.decoder(frameBytesMax));
       channel.pipeline().addLast(new Calls(threads.asked().next()));
@@ -311,10 +312,13 @@ public final class PeerServer implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      LOG.atWarn()
-          .addKeyValue("connection", context.channel())
-          .addKeyValue("error", cause.toString())
-          .log("a connection from another member failed");
+      // PeerTls logs handshakes.
+      if (!(cause.getCause() instanceof SSLHandshakeException)) {
+        LOG.atWarn()
+            .addKeyValue("connection", context.channel())
+            .addKeyValue("error", cause.toString())
+            .log("a connection from another member failed");
+      }
       var _ = context.close();
     }
   }

@@ -44,7 +44,7 @@ public record PeerThreads(EventLoop raft, EventExecutorGroup asked, ExecutorServ
     return Thread.ofPlatform().daemon().name("rowan-applier");
   }
 
-  /** A thread that looks up a member's name. */
+  /** A thread that looks up a member's name, or checks a certificate's names. */
   static Thread.Builder.OfVirtual lookup() {
     return Thread.ofVirtual().name("rowan-lookup");
   }
