@@ -118,6 +118,9 @@
             <rowan.go.module>${project.basedir}/go</rowan.go.module>
             <rowan.go.bin>${project.build.directory}/go-bin</rowan.go.bin>
             <rowan.servers>${project.build.directory}/servers</rowan.servers>
+            <!-- As in jvm.options, for tests that stand in for a server or run a command's code. -->
+            <jdk.tls.server.disableExtensions>server_name</jdk.tls.server.disableExtensions>
+            <jdk.tls.client.maxInboundCertificateChainLength>100</jdk.tls.client.maxInboundCertificateChainLength>
           </systemPropertyVariables>
         </configuration>
         <executions>

@@ -59,7 +59,7 @@ public final class Launcher {
   }
 
   /** The command that starts Rowan, with more flags of the JVM's. */
-  static List<String> command(List<String> jvm, List<String> arguments) {
+  public static List<String> command(List<String> jvm, List<String> arguments) {
     List<String> command = new ArrayList<>();
     if (!jvm.isEmpty()) {
       command.addAll(List.of("env", "ROWAN_JAVA_OPTS=" + String.join(" ", jvm)));

@@ -1,0 +1,238 @@
+package dev.rowan.it.tls;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1EncodableVector;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DERTaggedObject;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Certificate;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** A certificate before it is signed. It may break any rule, which libraries' builders prevent. */
+final class Draft {
+  private static final AtomicLong SERIALS = new AtomicLong();
+  private static final KeyPair EC = keys("EC", 256);
+  static final KeyPair RSA = keys("RSA", 2048);
+
+  private final Map<ASN1ObjectIdentifier, Extension> extensions = new LinkedHashMap<>();
+  private long serial = SERIALS.incrementAndGet();
+  private X500Name subject = new X500Name("CN=holder-" + serial);
+  private KeyPair keys = EC;
+  private int fromDay = -1;
+  private int untilDay = 9;
+  private @Nullable String signature;
+
+  /** A certificate for 127.0.0.1, without usages. */
+  static Draft leaf() {
+    return new Draft().names("IP:127.0.0.1");
+  }
+
+  /** A CA with a name and a key of its own. */
+  static Draft ca() {
+    return new Draft()
+        .key(keys("EC", 256))
+        .extension(Extension.basicConstraints, true, new BasicConstraints(true));
+  }
+
+  /** A CA with the name and the key of another one. */
+  static Draft twin(Issued other) {
+    return ca().key(other.keys()).subject(other.certificate().getSubject().toString());
+  }
+
+  static KeyPair keys(String algorithm, int bits) {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+      generator.initialize(bits);
+      return generator.generateKeyPair();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  Draft key(KeyPair pair) {
+    keys = pair;
+    return this;
+  }
+
+  Draft subject(String name) {
+    subject = name.isEmpty() ? X500Name.getInstance(new DERSequence()) : new X500Name(name);
+    return this;
+  }
+
+  Draft negativeSerial() {
+    serial = -serial;
+    return this;
+  }
+
+  Draft expired() {
+    fromDay = -9;
+    untilDay = -1;
+    return this;
+  }
+
+  Draft future() {
+    fromDay = 1;
+    return this;
+  }
+
+  Draft signature(String algorithm) {
+    signature = algorithm;
+    return this;
+  }
+
+  Draft extension(ASN1ObjectIdentifier id, boolean critical, ASN1Encodable value) {
+    try {
+      extensions.put(id, new Extension(id, critical, value.toASN1Primitive().getEncoded()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return this;
+  }
+
+  /** Without any extension, the certificate has version 1. */
+  Draft without(ASN1ObjectIdentifier id) {
+    extensions.remove(id);
+    return this;
+  }
+
+  Draft pathLength(int max) {
+    return extension(Extension.basicConstraints, true, new BasicConstraints(max));
+  }
+
+  Draft usage(int bits) {
+    return extension(Extension.keyUsage, true, new KeyUsage(bits));
+  }
+
+  Draft purposes(KeyPurposeId... purposes) {
+    return extension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+  }
+
+  /** Sets the alternative names, in openssl's notation. */
+  Draft names(String... names) {
+    return extension(Extension.subjectAlternativeName, false, generalNames(names));
+  }
+
+  /** Sets names besides 127.0.0.1. */
+  Draft also(String... names) {
+    return names(Stream.concat(Stream.of("IP:127.0.0.1"), Stream.of(names)).toArray(String[]::new));
+  }
+
+  Draft criticalNames(String... names) {
+    return extension(Extension.subjectAlternativeName, true, generalNames(names));
+  }
+
+  Draft permitting(boolean critical, String... names) {
+    return extension(Extension.nameConstraints, critical, new NameConstraints(trees(names), null));
+  }
+
+  Draft excluding(String... names) {
+    return extension(Extension.nameConstraints, true, new NameConstraints(null, trees(names)));
+  }
+
+  private static GeneralSubtree[] trees(String... names) {
+    return Stream.of(generalNames(names).getNames())
+        .map(GeneralSubtree::new)
+        .toArray(GeneralSubtree[]::new);
+  }
+
+  private static GeneralNames generalNames(String... names) {
+    Map<String, Integer> tags = Map.of("email", 1, "DNS", 2, "dirName", 4, "URI", 6, "IP", 7);
+    return new GeneralNames(
+        Stream.of(names)
+            .map(name -> name.split(":", 2))
+            .map(parts -> new GeneralName(tags.getOrDefault(parts[0], -1), parts[1]))
+            .toArray(GeneralName[]::new));
+  }
+
+  Issued selfSigned() {
+    return signed(subject, keys);
+  }
+
+  Issued by(Issued issuer) {
+    return signed(issuer.certificate().getSubject(), issuer.keys());
+  }
+
+  /** Issues it, to be sent with its issuer and the certificates that the issuer sends. */
+  Issued below(Issued issuer) {
+    return by(issuer).with(issuer);
+  }
+
+  private Issued signed(X500Name issuer, KeyPair issuerKeys) {
+    String usual =
+        switch (issuerKeys.getPrivate().getAlgorithm()) {
+          case "EC" -> "SHA256withECDSA";
+          case "RSA" -> "SHA256withRSA";
+          default -> "Ed25519";
+        };
+    try {
+      var builder = new JcaContentSignerBuilder(signature == null ? usual : signature);
+      if (signature != null && signature.endsWith("MGF1")) {
+        // Java knows RSA-PSS by another name.
+        builder.setProvider(new BouncyCastleProvider());
+      }
+      ContentSigner signer = builder.build(issuerKeys.getPrivate());
+      var fields = new ASN1EncodableVector();
+      if (!extensions.isEmpty()) {
+        fields.add(new DERTaggedObject(0, new ASN1Integer(2)));
+      }
+      fields.add(new ASN1Integer(BigInteger.valueOf(serial)));
+      fields.add(signer.getAlgorithmIdentifier());
+      fields.add(issuer);
+      fields.add(sequence(day(fromDay), day(untilDay)));
+      fields.add(subject);
+      fields.add(SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()));
+      if (!extensions.isEmpty()) {
+        fields.add(new DERTaggedObject(3, sequence(extensions.values().toArray(Extension[]::new))));
+      }
+      var signed = new DERSequence(fields);
+      signer.getOutputStream().write(signed.getEncoded());
+      var bits = new DERBitString(signer.getSignature());
+      return new Issued(
+          Certificate.getInstance(sequence(signed, signer.getAlgorithmIdentifier(), bits)),
+          keys,
+          List.of());
+    } catch (IOException | OperatorCreationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static DERSequence sequence(ASN1Encodable... elements) {
+    return new DERSequence(elements);
+  }
+
+  private static Time day(int fromToday) {
+    return new Time(Date.from(Instant.now().plus(Duration.ofDays(fromToday))));
+  }
+}

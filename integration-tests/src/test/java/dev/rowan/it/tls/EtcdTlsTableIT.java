@@ -1,0 +1,57 @@
+package dev.rowan.it.tls;
+
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+
+/** Proves what the table expects. */
+final class EtcdTlsTableIT extends TlsTableContract {
+  EtcdTlsTableIT() {
+    super(false);
+  }
+
+  @BeforeEach
+  void namesCanBeGiven() {
+    Assumptions.assumeTrue(
+        run(named("true")).awaitExit() == 0, "this user cannot give a process its own /etc/hosts");
+  }
+
+  /** Go has no setting for its hosts file, so the process gets a mount namespace of its own. */
+  private List<String> named(String... command) {
+    String script = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
+    List<String> whole =
+        new ArrayList<>(List.of("unshare", "-rm", "sh", "-c", script, hosts.toString()));
+    whole.addAll(List.of(command));
+    return whole;
+  }
+
+  @Override
+  List<String> server() {
+    return named(GoBinaries.path(GoProgram.ETCD).toString(), "--unsafe-no-fsync");
+  }
+
+  @Override
+  List<String> client(String url) {
+    return named(etcdctl(url));
+  }
+
+  private String[] etcdctl(String url) {
+    String program = GoBinaries.path(GoProgram.ETCDCTL).toString();
+    return new String[] {
+      program, "--endpoints=" + url, "--cacert=" + trusted, "--command-timeout=1m", "get", "k"
+    };
+  }
+
+  @Override
+  AutoCloseable connect(String url) {
+    return run(List.of(etcdctl(url)));
+  }
+
+  @Override
+  byte[] greeting() {
+    return REQUEST;
+  }
+}

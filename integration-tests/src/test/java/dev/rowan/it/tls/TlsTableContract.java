@@ -1,0 +1,324 @@
+package dev.rowan.it.tls;
+
+import static dev.rowan.it.tls.Draft.leaf;
+import static dev.rowan.it.tls.Row.IN;
+import static dev.rowan.it.tls.Row.OUT;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.it.Ports;
+import dev.rowan.it.Server;
+import dev.rowan.it.ServerProcess;
+import dev.rowan.pem.LenientCertificates;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the rows of {@link Chains}, {@link OwnFiles} and {@link Names} against a server. Each test
+ * leaves its results in {@code table.tsv}, next to the server's log.
+ */
+abstract class TlsTableContract {
+  private static final Chains CHAINS = new Chains();
+  static final byte[] REQUEST = "GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII);
+
+  /** Positions in a row's results. */
+  private static final int CLIENT = 0;
+
+  private static final int CALLER = 1;
+  private static final int DIALLED = 2;
+
+  /** Rows of {@link Names#dialled} that are tried with a command, which takes a process each. */
+  private static final int COMMANDS = 3;
+
+  /** Commands check chains as members do, so they get every n-th row. 1 runs all. */
+  private static final int STRIDE = Integer.getInteger("rowan.tls.stride", 8);
+
+  private final boolean rowan;
+  private final List<String> wrong = new ArrayList<>();
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private final int clientPort = Ports.free();
+  private final int peerPort = Ports.free();
+  final Path folder;
+  final Path hosts;
+  final Path trusted;
+  private final Path certificate;
+  private final Path key;
+
+  TlsTableContract(boolean rowan) {
+    this.rowan = rowan;
+    folder = Server.newFolder(rowan ? "tls-table-rowan" : "tls-table-etcd");
+    hosts = folder.resolve("hosts");
+    trusted = folder.resolve("ca.crt");
+    certificate = folder.resolve("tls.crt");
+    key = folder.resolve("tls.key");
+  }
+
+  /** The command of the server, which finds names in {@link #hosts}. */
+  abstract List<String> server();
+
+  /** The command of a client that reads a key, and finds names in {@link #hosts}. */
+  abstract List<String> client(String url);
+
+  /** Lets the client connect to an address in the cheapest way. Returns at once. */
+  abstract AutoCloseable connect(String url) throws Exception;
+
+  /** Bytes that the port for members answers. */
+  abstract byte[] greeting();
+
+  @BeforeEach
+  void writeFiles() throws IOException {
+    LenientCertificates.install();
+    Issued own = leaf().also("DNS:a.b.svc").by(CHAINS.root);
+    Files.writeString(hosts, Names.HOSTS);
+    Files.writeString(trusted, CHAINS.trusted());
+    Files.writeString(certificate, own.pem());
+    Files.writeString(key, own.keyPem());
+  }
+
+  @AfterEach
+  void everyRowHadItsResult() throws Exception {
+    for (AutoCloseable each : open) {
+      each.close();
+    }
+    assertThat(wrong).isEmpty();
+  }
+
+  @Test
+  void clientsAndCallingMembers() throws Exception {
+    ServerProcess server = start("", "--peer-skip-client-san-verification=false").awaitReady();
+    awaitPort(clientPort, REQUEST);
+    for (Row<Issued> row : CHAINS.rows) {
+      SSLContext context = row.input().context(folder);
+      onBothPorts("chain", row, context, null);
+    }
+    assertThat(server.log()).contains(rowan ? trusted + "): it expired at" : "has expired");
+    SSLContext usual = context(leaf());
+    for (Row<String> row : Names.sent()) {
+      onBothPorts("server_name", row, usual, row.input());
+    }
+    for (Row<Draft> row : Names.callers()) {
+      note(
+          "address",
+          row,
+          "member calls",
+          CALLER,
+          call(context(row.input()), peerPort, greeting(), null));
+    }
+    for (Row<OwnFiles> row : OwnFiles.rows(CHAINS.root)) {
+      replace(certificate, row.input().certificate());
+      replace(key, row.input().key());
+      note("own files", row, "client port", CLIENT, serves(clientPort, row.input().issued()));
+      note("own files", row, "member calls", CALLER, serves(peerPort, row.input().issued()));
+    }
+  }
+
+  @Test
+  void allowedHostnames() throws Exception {
+    start(
+            "",
+            "--client-cert-allowed-hostname=" + Names.ALLOWED,
+            "--peer-cert-allowed-hostname=" + Names.ALLOWED)
+        .awaitReady();
+    awaitPort(clientPort, REQUEST);
+    for (Row<Draft> row : Names.allowed()) {
+      onBothPorts("allowed hostname", row, context(row.input()), null);
+    }
+  }
+
+  @Test
+  void dialledMembers() throws Exception {
+    List<Row<Names.Dialled>> named = Names.dialled();
+    List<Listener> listeners = new ArrayList<>();
+    List<CompletableFuture<String>> verdicts = new ArrayList<>();
+    var others = new StringBuilder(",absent=https://elsewhere.example:" + Ports.free());
+    for (Row<Names.Dialled> row : named) {
+      Listener listener = listen();
+      verdicts.add(listener.offer(context(row.input().certificate())));
+      others.append(",n" + verdicts.size() + "=" + listener.url(row.input().host()));
+    }
+    // Several, because a member waits before it dials one again.
+    while (listeners.size() < 8) {
+      listeners.add(listen());
+      others.append(",c" + listeners.size() + "=" + listeners.getLast().url("127.0.0.1"));
+    }
+    // A member that gave up a slow handshake would seem to reject the certificate.
+    start(others.toString(), "--election-timeout=10000");
+    for (int i = 0; i < named.size(); i++) {
+      note("host", named.get(i), "member dials", DIALLED, verdicts.get(i).get());
+    }
+    for (int first = 0; first < CHAINS.rows.size(); first += listeners.size()) {
+      var rows = CHAINS.rows.stream().skip(first).limit(listeners.size()).toList();
+      verdicts.clear();
+      for (Row<Issued> row : rows) {
+        verdicts.add(listeners.get(verdicts.size()).offer(row.input().context(folder)));
+      }
+      for (int i = 0; i < rows.size(); i++) {
+        note("chain", rows.get(i), "member dials", DIALLED, verdicts.get(i).get());
+      }
+    }
+    Issued member = leaf().names("DNS:elsewhere.example").by(CHAINS.root);
+    var row = new Row<>("for a member's host, from another address", member, OUT, IN);
+    awaitPort(peerPort, greeting());
+    note(
+        "address",
+        row,
+        "member calls",
+        CALLER,
+        call(member.context(folder), peerPort, greeting(), null));
+  }
+
+  @Test
+  void commands() throws Exception {
+    for (int i = 0; i < CHAINS.rows.size(); i += STRIDE) {
+      Row<Issued> row = CHAINS.rows.get(i);
+      try (var listener = new Listener()) {
+        var verdict = listener.offer(row.input().context(folder));
+        try (var _ = connect(listener.url("127.0.0.1"))) {
+          note("chain", row, "command", DIALLED, verdict.get());
+        }
+      }
+    }
+    for (Row<Names.Dialled> row : Names.dialled().subList(0, COMMANDS)) {
+      Listener listener = listen();
+      var verdict = listener.offer(context(row.input().certificate()));
+      try (var _ = run(client(listener.url(row.input().host())))) {
+        note("host", row, "command", DIALLED, verdict.get());
+      }
+    }
+  }
+
+  ServerProcess run(List<String> command) {
+    return ServerProcess.start(command, folder.resolve("log"));
+  }
+
+  /** Starts a member that calls itself by names with underscores, and in two spellings. */
+  private ServerProcess start(String others, String... flags) throws IOException {
+    Files.createDirectories(folder.resolve("data"));
+    List<String> command = new ArrayList<>(server());
+    command.addAll(
+        List.of(
+            "--name=own",
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=https://127.0.0.1:" + clientPort,
+            "--advertise-client-urls=https://etcd_1:" + clientPort,
+            "--listen-peer-urls=https://127.0.0.1:" + peerPort,
+            "--initial-advertise-peer-urls=https://project_etcd_1.project_default:" + peerPort,
+            "--initial-cluster=own=https://etcd_1:" + peerPort + others,
+            "--heartbeat-interval=100",
+            "--election-timeout=500"));
+    for (String side : List.of("--", "--peer-")) {
+      command.add(side + "cert-file=" + certificate);
+      command.add(side + "key-file=" + key);
+      command.add(side + "trusted-ca-file=" + trusted);
+      command.add(side + "client-cert-auth");
+    }
+    command.addAll(List.of(flags));
+    var server = new Server("tls", run(command), clientPort, folder.resolve("data"));
+    open.add(server);
+    return server.process();
+  }
+
+  private Listener listen() throws IOException {
+    var listener = new Listener();
+    open.add(listener);
+    return listener;
+  }
+
+  private SSLContext context(Draft draft) throws Exception {
+    return draft.by(CHAINS.root).context(folder);
+  }
+
+  private void awaitPort(int port, byte[] request) throws Exception {
+    SSLContext context = context(leaf().also("DNS:a.b.svc"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(() -> call(context, port, request, null).equals(IN));
+  }
+
+  private void onBothPorts(String kind, Row<?> row, SSLContext context, @Nullable String name)
+      throws IOException {
+    note(kind, row, "client port", CLIENT, call(context, clientPort, REQUEST, name));
+    note(kind, row, "member calls", CALLER, call(context, peerPort, greeting(), name));
+  }
+
+  /** "In" if the server answers a request. */
+  private static String call(SSLContext context, int port, byte[] request, @Nullable String name)
+      throws IOException {
+    try (SSLSocket socket = socket(context, port)) {
+      if (name != null) {
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setServerNames(List.of(new SNIServerName(0, name.getBytes(US_ASCII)) {}));
+        socket.setSSLParameters(parameters);
+      }
+      try {
+        socket.getOutputStream().write(request);
+        int first = socket.getInputStream().read();
+        socket.getSession().invalidate();
+        return first >= 0 ? IN : OUT;
+      } catch (SocketTimeoutException e) {
+        throw e;
+      } catch (IOException e) {
+        return OUT;
+      }
+    }
+  }
+
+  /** "In" if the server presents this certificate, and as many others as its file has. */
+  private String serves(int port, Issued expected) throws Exception {
+    try (SSLSocket socket = socket(context(leaf()), port)) {
+      var sent = socket.getSession().isValid() ? socket.getSession().getPeerCertificates() : null;
+      return sent != null
+              && sent.length == 1 + expected.others().size()
+              && expected
+                  .certificate()
+                  .getSerialNumber()
+                  .hasValue(((X509Certificate) sent[0]).getSerialNumber())
+          ? IN
+          : OUT;
+    }
+  }
+
+  private static SSLSocket socket(SSLContext context, int port) throws IOException {
+    var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
+    socket.setSoTimeout(30_000);
+    socket.setTcpNoDelay(true);
+    return socket;
+  }
+
+  private static void replace(Path file, String text) throws IOException {
+    Path next = Files.writeString(file.resolveSibling("next"), text);
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private void note(String kind, Row<?> row, String where, int side, String result)
+      throws IOException {
+    String line = String.join("\t", kind, row.name(), where, result);
+    Files.writeString(
+        folder.resolve("table.tsv"),
+        line + "\n",
+        StandardOpenOption.CREATE,
+        StandardOpenOption.APPEND);
+    if (!result.equals(row.expected(rowan, side))) {
+      wrong.add(line + "\n");
+    }
+  }
+}
