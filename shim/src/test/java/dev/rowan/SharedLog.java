@@ -76,8 +76,8 @@ final class SharedLog implements RevisionLog {
   }
 
   @Override
-  public List<@Nullable LogRow> rows(long[] ids) throws LogException {
-    return log.rows(ids);
+  public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
+    return log.rows(ids, bytesMax);
   }
 
   @Override

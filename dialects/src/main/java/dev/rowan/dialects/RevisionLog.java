@@ -3,6 +3,7 @@ package dev.rowan.dialects;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,7 +110,16 @@ public interface RevisionLog extends AutoCloseable {
   default void endTurn() {}
 
   /** Reads rows, in the order of the ids; null for rows that the log no longer has. */
-  List<@Nullable LogRow> rows(long[] ids) throws LogException;
+  default List<@Nullable LogRow> rows(long[] ids) throws LogException {
+    return Objects.requireNonNull(rows(ids, Long.MAX_VALUE));
+  }
+
+  /**
+   * Reads rows as {@link #rows(long[])} does, and holds little more than {@code bytesMax}.
+   *
+   * @return null if the rows' values have more bytes than that
+   */
+  @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException;
 
   /**
    * Passes the log to a visitor in one snapshot, with values: its head, then every meta row, then

@@ -50,6 +50,21 @@ public abstract class RevisionLogContract extends HistorySearchContract {
   }
 
   @Test
+  void rowsAreReadOnlyUpToALimit() throws LogException {
+    List<LogRow> rows = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      rows.add(batches.put("key" + i, "x".repeat(100)));
+    }
+    log.append(batches.next(rows));
+    long[] ids = rows.stream().mapToLong(LogRow::id).toArray();
+
+    for (long bytesMax : new long[] {0, 100, 2_900, 2_999}) {
+      assertThat(log.rows(ids, bytesMax)).isNull();
+    }
+    assertThat(log.rows(ids, 3_000)).isEqualTo(rows);
+  }
+
+  @Test
   void manyRowsAreReadAtOnce() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 300; i++) {

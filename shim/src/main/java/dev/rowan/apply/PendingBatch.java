@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Each command that changes keys runs between {@link #begin} and {@link #end}. All its changes
  * share one revision and are numbered by their subs. Runs on the sequencer's thread.
  */
-public final class PendingBatch implements ReadView {
+public final class PendingBatch implements ReadView, AutoCloseable {
   private static final int DELETED_KEY_BYTES = 64;
 
   private final KeyIndex index;
   private final MetaState metaState;
   private final Lessor leases;
   private final AuthStore auth;
-  private final ValueCache values;
+  private final AnswerRows rows;
   private final Head head;
   private final List<Change> changes = new ArrayList<>();
   private final Map<MetaKey, MetaRow> meta = new LinkedHashMap<>();
@@ -49,7 +49,7 @@ public final class PendingBatch implements ReadView {
     this.metaState = metaState;
     this.leases = metaState.leases();
     this.auth = metaState.auth();
-    this.values = values;
+    this.rows = new AnswerRows(values, () -> {});
     this.head = head;
     this.revision = head.revision();
     this.compactRevision = head.compactRevision();
@@ -87,9 +87,9 @@ public final class PendingBatch implements ReadView {
     return changes;
   }
 
-  /** Approximate size of the rows so far. */
+  /** Approximate size of the rows that were written and read so far. */
   public long bytes() {
-    return bytes;
+    return bytes + rows.bytes();
   }
 
   public boolean isEmpty() {
@@ -199,6 +199,7 @@ public final class PendingBatch implements ReadView {
    *
    * @throws LogException.Conflict if a row is gone, which happens only if another instance
    *     compacted
+   * @throws AnswerRows.NoMemory after which the batch must be rolled back
    */
   @Override
   public @Nullable KeyValue[] values(long[] ids) throws LogException {
@@ -208,7 +209,7 @@ public final class PendingBatch implements ReadView {
         found[i] = own(ids[i]);
       }
     }
-    values.read(ids, found);
+    rows.read(ids, found);
     for (@Nullable KeyValue kv : found) {
       if (kv == null) {
         throw new LogException.Conflict("a row that can be read was pruned by another instance");
@@ -251,5 +252,11 @@ public final class PendingBatch implements ReadView {
         rows,
         List.copyOf(meta.values()),
         timeMillis);
+  }
+
+  /** Stops counting the memory of the rows that were read. */
+  @Override
+  public void close() {
+    rows.close();
   }
 }

@@ -7,6 +7,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ public final class ValueCache {
    * node.
    */
   private static final int ENTRY_BYTES = 192;
+
+  /** G1 gives whole regions to an array of more than half a region. jvm.options sets their size. */
+  private static final int REGION_BYTES = 1 << 20;
 
   /** The part of the cache that is for recent rows: one in so many bytes. */
   private static final int RECENT_SHARE = 4;
@@ -55,7 +59,20 @@ public final class ValueCache {
   }
 
   private static int weight(KeyValue kv) {
-    return ENTRY_BYTES + kv.getKey().size() + kv.getValue().size();
+    int value = kv.getValue().size();
+    if (value > REGION_BYTES / 2) {
+      value = Math.ceilDiv(value + ENTRY_BYTES, REGION_BYTES) * REGION_BYTES;
+    }
+    return ENTRY_BYTES + kv.getKey().size() + value;
+  }
+
+  /** The memory that rows take. */
+  public static long heapBytes(@Nullable KeyValue[] rows) {
+    long bytes = 0;
+    for (@Nullable KeyValue row : rows) {
+      bytes += row == null ? 0 : weight(row);
+    }
+    return bytes;
   }
 
   /** Adds the row of a change that is about to be published. */
@@ -87,8 +104,9 @@ public final class ValueCache {
    * Fills the gaps in {@code found} by one query.
    *
    * @param found one place for each id. A place stays null if the log no longer has the row
+   * @return false if the missing values have more than {@code bytesMax} bytes; their gaps stay
    */
-  public void read(long[] ids, @Nullable KeyValue[] found) throws LogException {
+  public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax) throws LogException {
     int[] places = new int[ids.length];
     long[] missing = new long[ids.length];
     int n = 0;
@@ -99,10 +117,14 @@ public final class ValueCache {
       }
     }
     if (n == 0) {
-      return;
+      return true;
+    }
+    List<@Nullable LogRow> rows = log.rows(Arrays.copyOf(missing, n), bytesMax);
+    if (rows == null) {
+      return false;
     }
     int next = 0;
-    for (@Nullable LogRow row : log.rows(Arrays.copyOf(missing, n))) {
+    for (@Nullable LogRow row : rows) {
       int place = places[next++];
       if (row != null) {
         KeyValue kv = Change.keyValue(row);
@@ -110,6 +132,7 @@ public final class ValueCache {
         newest.put(ids[place], kv);
       }
     }
+    return true;
   }
 
   /** The rows with these ids that are in memory, null for each that is not. */

@@ -1,5 +1,6 @@
 package dev.rowan.commit;
 
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.apply.Applier;
 import dev.rowan.apply.Command;
 import dev.rowan.apply.PendingBatch;
@@ -176,12 +177,17 @@ final class BatchCommit {
   private void attempt(List<QueuedCommand<?>> batch, boolean one)
       throws LogException, InterruptedException {
     grace.excuse();
-    PendingBatch pending = state.newBatch();
-    List<Object> outcomes = apply(one ? batch.subList(0, 1) : batch, pending);
-    if (outcomes == null) {
-      return;
+    try (PendingBatch pending = state.newBatch()) {
+      List<Object> outcomes = apply(one ? batch.subList(0, 1) : batch, pending);
+      if (outcomes != null) {
+        finish(pending, batch.subList(0, outcomes.size()), outcomes);
+      }
     }
-    List<QueuedCommand<?>> applied = batch.subList(0, outcomes.size());
+  }
+
+  /** Appends a batch and answers its commands, which leave the list. */
+  private void finish(PendingBatch pending, List<QueuedCommand<?>> applied, List<Object> outcomes)
+      throws LogException, InterruptedException {
     if (!pending.isEmpty()) {
       append(pending, applied);
     } else if (!grace.lasts() || !outageEnds(pending, applied)) {
@@ -223,8 +229,8 @@ final class BatchCommit {
    * Applies commands until the pending batch is as large as a transaction may be, or compacts: the
    * listener of commits has to see each compaction (M-5).
    *
-   * @return their outcomes; null if the batch lost a command with a defect, and the others are to
-   *     be applied again
+   * @return their outcomes; null if the batch lost a command that failed halfway, and the others
+   *     are to be applied again
    */
   private @Nullable List<Object> apply(List<QueuedCommand<?>> batch, PendingBatch pending)
       throws LogException {
@@ -239,20 +245,28 @@ final class BatchCommit {
         outcomes.add(applier.apply(queued.command(), queued.caller()));
       } catch (EtcdException refusal) {
         outcomes.add(refusal);
+      } catch (AnswerRows.NoMemory e) {
+        log.atWarn()
+            .addKeyValue("error", e.getStatus().getDescription())
+            .log("refused a write whose answer needs too much memory");
+        drop(
+            batch,
+            queued,
+            e.temporary() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE);
+        return null;
       } catch (RuntimeException e) {
-        refuseDefect(batch, queued, e);
+        log.atError().setCause(e).log("a request could not be evaluated");
+        drop(batch, queued, EtcdError.INTERNAL);
         return null;
       }
     }
     return outcomes;
   }
 
-  /** Answers a command that makes the applier fail, so that the others can go on without it. */
-  private void refuseDefect(
-      List<QueuedCommand<?>> batch, QueuedCommand<?> command, RuntimeException e) {
+  /** Refuses a command that failed halfway, so that the others can go on without it. */
+  private void drop(List<QueuedCommand<?>> batch, QueuedCommand<?> command, EtcdError error) {
     state.rollback();
-    log.atError().setCause(e).log("a request could not be evaluated");
-    command.fail(EtcdError.INTERNAL.exception());
+    command.fail(error.exception());
     batch.remove(command);
   }
 

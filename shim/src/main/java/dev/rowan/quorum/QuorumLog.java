@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -274,8 +275,10 @@ public final class QuorumLog implements RevisionLog {
   }
 
   @Override
-  public List<@Nullable LogRow> rows(long[] ids) throws LogException {
-    return reads.read(RowId.newestRevision(ids), log -> log.rows(ids));
+  public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
+    return reads
+        .read(RowId.newestRevision(ids), log -> Optional.ofNullable(log.rows(ids, bytesMax)))
+        .orElse(null);
   }
 
   @Override

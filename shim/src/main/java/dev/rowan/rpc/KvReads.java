@@ -3,6 +3,7 @@ package dev.rowan.rpc;
 import dev.rowan.access.Authenticator;
 import dev.rowan.access.Credentials;
 import dev.rowan.access.ReadPermit;
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.apply.ReadView;
 import dev.rowan.apply.TxnApplier;
 import dev.rowan.apply.ValueCache;

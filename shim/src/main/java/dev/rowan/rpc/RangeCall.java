@@ -1,6 +1,7 @@
 package dev.rowan.rpc;
 
 import dev.rowan.access.ReadPermit;
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.apply.RangePlan;
 import dev.rowan.apply.Selection;
 import dev.rowan.dialects.LogException;

@@ -3,6 +3,7 @@ package dev.rowan.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.access.ReadPermit;
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.apply.Selection;
 import dev.rowan.dialects.LogException;
 import dev.rowan.etcd.EtcdException;
@@ -122,7 +123,12 @@ final class RangeStream {
     KeyIndexView now = store.index().view();
     Selection selection = Selection.of(chunkRequest(), now, now.revision(), now.compactRevision());
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
-    store.values().read(selection.ids(), rows);
+    long bytesMax = rows.length > 1 ? AnswerRows.PIECE_BYTES : Long.MAX_VALUE;
+    if (!store.values().read(selection.ids(), rows, bytesMax)) {
+      // Large values follow small ones. The next attempt takes fewer.
+      chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
+      return;
+    }
     RangeResponse.Builder chunk = selection.answer(rows);
     if (total < 0) {
       total = chunk.getCount();

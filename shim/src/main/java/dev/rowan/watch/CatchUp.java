@@ -1,11 +1,12 @@
 package dev.rowan.watch;
 
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.dialects.LogException;
 import dev.rowan.index.KeyIndexView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,15 +26,20 @@ final class CatchUp implements Runnable {
   private final WatchedStore store;
   private final Watcher watcher;
   private final KeyIndexView view;
-  private final LongConsumer ended;
+  private final Consumer<End> ended;
   private long next;
+  private long tooLargeRevision;
 
   /**
-   * Creates a task for one run.
+   * How a run ended.
    *
-   * @param ended receives the revision up to which all events were sent
+   * @param sentRevision the revision up to which all events were sent
+   * @param tooLargeRevision the next revision with events if they can never be sent, or else 0
    */
-  CatchUp(WatchedStore store, Watcher watcher, KeyIndexView view, LongConsumer ended) {
+  record End(long sentRevision, long tooLargeRevision) {}
+
+  /** Creates a task for one run. */
+  CatchUp(WatchedStore store, Watcher watcher, KeyIndexView view, Consumer<End> ended) {
     this.store = store;
     this.watcher = watcher;
     this.view = view;
@@ -61,47 +67,63 @@ final class CatchUp implements Runnable {
       store.metrics().backgroundFailed("watch-hub");
       pause();
     } finally {
-      ended.accept(next - 1);
+      ended.accept(new End(next - 1, tooLargeRevision));
     }
   }
 
-  /** Returns false if the stream has no room for all events, or if some are compacted. */
+  /** Returns false if the stream has no room for all events, or if some cannot be read. */
   private boolean send(MissedEvents missed) throws LogException {
-    byte[] header = store.header(view.revision());
+    int readRevisions = READ_REVISIONS;
     int from = 0;
     while (from < missed.size()) {
-      if (!watcher.stream().ready()) {
-        return false;
+      try {
+        int to = watcher.stream().ready() ? sendBurst(missed, from, readRevisions) : from;
+        if (to == from) {
+          return false;
+        }
+        from = to;
+      } catch (AnswerRows.NoMemory e) {
+        if (e.temporary()) {
+          pause();
+          return false;
+        }
+        if (readRevisions == 1) {
+          tooLargeRevision = missed.revisionBefore(from + 1);
+          return false;
+        }
+        readRevisions = 1;
       }
-      List<byte[]> events = new ArrayList<>();
-      int to = read(missed, from, events);
-      if (to == from || !watcher.stream().send(watcher, header, events)) {
-        return false;
-      }
-      store.metrics().eventsSent(events.size());
-      next = missed.revisionBefore(to) + 1;
-      from = to;
     }
     return true;
   }
 
-  /** Reads whole revisions until a response is full. Returns the index after the last event. */
-  private int read(MissedEvents missed, int from, List<byte[]> events) throws LogException {
-    int at = from;
-    long bytes = 0;
-    while (at < missed.size() && bytes < WatchStream.RESPONSE_BYTES) {
-      int to = missed.endOf(at, READ_REVISIONS);
-      List<byte[]> more = missed.encode(at, to, store.values());
-      if (more == null) {
-        return at; // A compaction deleted rows. The events before them can still be sent.
+  /**
+   * Sends whole revisions until a burst is full, or a single revision if {@code readRevisions} is
+   * 1. Returns the index after the last event that was sent.
+   */
+  private int sendBurst(MissedEvents missed, int from, int readRevisions) throws LogException {
+    try (AnswerRows rows = new AnswerRows(store.values(), () -> {}, store.eventBytesMax())) {
+      List<EncodedEvent> events = new ArrayList<>();
+      int at = from;
+      long bytes = 0;
+      do {
+        int to = missed.endOf(at, readRevisions);
+        List<EncodedEvent> more = missed.encode(at, to, rows);
+        if (more == null) {
+          break; // A compaction deleted rows. The events before them can still be sent.
+        }
+        events.addAll(more);
+        bytes += more.stream().mapToLong(event -> event.bytes.length).sum();
+        at = to;
+      } while (readRevisions > 1 && at < missed.size() && bytes < WatchStream.BURST_BYTES);
+      byte[] header = store.header(view.revision());
+      if (at == from || !watcher.stream().send(watcher, _ -> header, events)) {
+        return from;
       }
-      for (byte[] event : more) {
-        bytes += event.length;
-      }
-      events.addAll(more);
-      at = to;
+      store.metrics().eventsSent(events.size());
+      next = missed.revisionBefore(at) + 1;
+      return at;
     }
-    return at;
   }
 
   private static void pause() {

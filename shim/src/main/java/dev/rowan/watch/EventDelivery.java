@@ -1,6 +1,7 @@
 package dev.rowan.watch;
 
 import dev.rowan.apply.Change;
+import dev.rowan.apply.ValueCache;
 import dev.rowan.dialects.LogException;
 import dev.rowan.index.KeyIndexView;
 import dev.rowan.proto.mvccpb.KeyValue;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +20,14 @@ import org.slf4j.LoggerFactory;
  */
 final class EventDelivery {
   private static final Logger log = LoggerFactory.getLogger(EventDelivery.class);
+
+  /**
+   * Previous values of one commit that the hub's thread reads itself. Beyond that, each watcher
+   * catches up on a reader's thread, and reads only the values of its own range.
+   */
+  private static final int PREVIOUS_ROWS_MAX = 10_000;
+
+  private static final long PREVIOUS_BYTES_MAX = 8L << 20;
 
   private final WatchedStore store;
   private final SyncedWatchers synced;
@@ -40,7 +50,13 @@ final class EventDelivery {
     long next = synced.view().revision() + 1;
     synced.setView(view);
     try {
-      deliver(changes, synced.wantPrevious() ? previous(changes) : Map.of());
+      Map<Long, KeyValue> previous = synced.wantPrevious() ? previous(changes) : Map.of();
+      if (previous == null) {
+        unsynced.unsyncAll(next);
+        unsynced.catchUpAll();
+      } else {
+        deliver(changes, previous);
+      }
     } catch (LogException e) {
       log.atWarn()
           .addKeyValue("error", e.getMessage())
@@ -61,12 +77,19 @@ final class EventDelivery {
     unsynced.catchUpAll();
   }
 
-  /** Reads the previous key values, by the ids of their rows. Compacted ones are missing. */
-  private Map<Long, KeyValue> previous(List<Change> changes) throws LogException {
+  /**
+   * Reads the previous key values, by the ids of their rows. Compacted ones are missing. Returns
+   * null if they are too many or too large.
+   */
+  private @Nullable Map<Long, KeyValue> previous(List<Change> changes) throws LogException {
     long[] ids =
         changes.stream().mapToLong(Change::previousId).filter(id -> id != 0).distinct().toArray();
     @Nullable KeyValue[] rows = new KeyValue[ids.length];
-    store.values().read(ids, rows);
+    if (ids.length > PREVIOUS_ROWS_MAX
+        || !store.values().read(ids, rows, ids.length > 1 ? PREVIOUS_BYTES_MAX : Long.MAX_VALUE)
+        || ValueCache.heapBytes(rows) > PREVIOUS_BYTES_MAX) {
+      return null;
+    }
     Map<Long, KeyValue> previous = new HashMap<>();
     for (int i = 0; i < ids.length; i++) {
       KeyValue row = rows[i];
@@ -77,10 +100,7 @@ final class EventDelivery {
     return previous;
   }
 
-  /**
-   * Sends each watcher its events in one response, or in several large ones. The events of a
-   * revision stay together (W-10).
-   */
+  /** Sends each watcher its events in bursts of whole revisions. */
   private void deliver(List<Change> changes, Map<Long, KeyValue> previous) {
     int at = 0;
     int bytes = 0;
@@ -91,10 +111,12 @@ final class EventDelivery {
       }
       while (at < changes.size() && changes.get(at).revision() == revision) {
         Change change = changes.get(at++);
-        addToWatchers(change, previous.get(change.previousId()));
-        bytes += change.kv().getSerializedSize();
+        KeyValue before = previous.get(change.previousId());
+        addToWatchers(change, before);
+        bytes +=
+            change.kv().getSerializedSize() + (before == null ? 0 : before.getSerializedSize());
       }
-      if (at == changes.size() || bytes > WatchStream.RESPONSE_BYTES) {
+      if (at == changes.size() || bytes > WatchStream.BURST_BYTES) {
         send(revision);
         bytes = 0;
       }
@@ -110,7 +132,7 @@ final class EventDelivery {
             if (watcher.pending().isEmpty()) {
               receivers.add(watcher);
             }
-            watcher.pending().add(encoded.bytesFor(watcher));
+            watcher.pending().add(encoded.eventFor(watcher));
           }
         });
   }
@@ -119,15 +141,15 @@ final class EventDelivery {
   private static final class EncodedChange {
     private final Change change;
     private final @Nullable KeyValue previous;
-    private byte @Nullable [] plain;
-    private byte @Nullable [] withPrevious;
+    private @Nullable EncodedEvent plain;
+    private @Nullable EncodedEvent withPrevious;
 
     EncodedChange(Change change, @Nullable KeyValue previous) {
       this.change = change;
       this.previous = previous;
     }
 
-    byte[] bytesFor(Watcher watcher) {
+    EncodedEvent eventFor(Watcher watcher) {
       if (watcher.options().previous() && previous != null) {
         withPrevious = withPrevious == null ? EventEncoder.event(change, previous) : withPrevious;
         return withPrevious;
@@ -142,7 +164,8 @@ final class EventDelivery {
     if (receivers.isEmpty()) {
       return;
     }
-    byte[] header = store.header(revision);
+    Map<Long, byte[]> headers = new HashMap<>();
+    LongFunction<byte[]> header = last -> headers.computeIfAbsent(last, store::header);
     for (Watcher watcher : receivers) {
       if (watcher.stream().ready()) {
         watcher.stream().send(watcher, header, watcher.pending());

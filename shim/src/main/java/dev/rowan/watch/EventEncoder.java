@@ -39,7 +39,7 @@ final class EventEncoder {
   }
 
   /** Encodes an event (W-7), with the previous key value unless it is null. */
-  static byte[] event(Change change, @Nullable KeyValue previous) {
+  static EncodedEvent event(Change change, @Nullable KeyValue previous) {
     Event.Builder event =
         Event.newBuilder()
             .setType(change.deletion() ? EventType.DELETE : EventType.PUT)
@@ -47,7 +47,8 @@ final class EventEncoder {
     if (previous != null) {
       event.setPrevKv(previous);
     }
-    return message(WatchResponse.EVENTS_FIELD_NUMBER, event.build());
+    return new EncodedEvent(
+        change.revision(), message(WatchResponse.EVENTS_FIELD_NUMBER, event.build()));
   }
 
   private static byte[] message(int field, MessageLite message) {

@@ -1,6 +1,7 @@
 package dev.rowan.watch;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.apply.AnswerRows;
 import dev.rowan.apply.Change;
 import dev.rowan.apply.ValueCache;
 import dev.rowan.dialects.LogException;
@@ -102,30 +103,21 @@ final class MissedEvents {
   }
 
   /** Encodes events, or returns null if their rows are not all in memory or too large. */
-  @Nullable List<byte[]> encodeCached(int from, int to, ValueCache values) {
+  @Nullable List<EncodedEvent> encodeCached(int from, int to, ValueCache values) {
     long[] ids = ids(from, to);
     @Nullable KeyValue[] rows = values.cached(ids);
-    return Arrays.asList(rows).contains(null) || large(rows) ? null : encode(from, to, rows);
-  }
-
-  private static boolean large(@Nullable KeyValue[] rows) {
-    long bytes = 0;
-    for (@Nullable KeyValue row : rows) {
-      bytes += row == null ? 0 : row.getSerializedSize();
-    }
-    return bytes > WatchStream.RESPONSE_BYTES;
+    boolean large = ValueCache.heapBytes(rows) > WatchStream.BURST_BYTES;
+    return Arrays.asList(rows).contains(null) || large ? null : encode(from, to, rows);
   }
 
   /** Encodes events, or returns null if a compaction has deleted one of their rows. */
-  @Nullable List<byte[]> encode(int from, int to, ValueCache values) throws LogException {
-    long[] ids = ids(from, to);
-    @Nullable KeyValue[] rows = new KeyValue[ids.length];
-    values.read(ids, rows);
+  @Nullable List<EncodedEvent> encode(int from, int to, AnswerRows values) throws LogException {
+    @Nullable KeyValue[] rows = values.read(ids(from, to));
     return Arrays.asList(rows).contains(null) ? null : encode(from, to, rows);
   }
 
-  private List<byte[]> encode(int from, int to, @Nullable KeyValue[] rows) {
-    List<byte[]> events = new ArrayList<>(to - from);
+  private List<EncodedEvent> encode(int from, int to, @Nullable KeyValue[] rows) {
+    List<EncodedEvent> events = new ArrayList<>(to - from);
     int next = 0;
     for (Found change : found.subList(from, to)) {
       KeyValue kv = change.deletion ? tombstone(change) : rows[next++];

@@ -2,7 +2,6 @@ package dev.rowan.watch;
 
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -60,7 +59,7 @@ final class ProgressNotifier {
   private void notifyWatcher(Watcher watcher) {
     if (watcher.stream().ready()) {
       byte[] header = store.header(synced.view().revision());
-      watcher.stream().send(watcher, header, List.of());
+      watcher.stream().sendProgress(watcher, header);
     }
   }
 

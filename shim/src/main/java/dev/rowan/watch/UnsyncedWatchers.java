@@ -22,6 +22,9 @@ final class UnsyncedWatchers {
   /** Missed revisions in which the hub's thread looks for events. */
   private static final long INLINE_REVISIONS_MAX = 10_000;
 
+  private static final String TOO_LARGE =
+      "rowan: the events of a revision don't fit into the server's memory";
+
   private final WatchedStore store;
   private final SyncedWatchers synced;
   private final Executor readers;
@@ -93,7 +96,7 @@ final class UnsyncedWatchers {
       sync(watcher);
     } else if (watcher.nextRevision() < compactRevision) {
       watchers.remove(watcher);
-      watcher.stream().cancel(watcher, store.identity().header(0), compactRevision);
+      watcher.stream().cancel(watcher, store.identity().header(0), compactRevision, "");
     } else if (watcher.stream().ready() && !sendCached(watcher)) {
       startReader(watcher);
     }
@@ -114,12 +117,13 @@ final class UnsyncedWatchers {
     if (missed.size() > INLINE_EVENTS_MAX) {
       return false;
     }
-    List<byte[]> events = missed.encodeCached(0, missed.size(), store.values());
+    List<EncodedEvent> events = missed.encodeCached(0, missed.size(), store.values());
     if (events == null) {
       return false;
     }
     if (!events.isEmpty()) {
-      watcher.stream().send(watcher, store.header(view.revision()), events);
+      byte[] header = store.header(view.revision());
+      watcher.stream().send(watcher, _ -> header, events);
       store.metrics().eventsSent(events.size());
       watcher.setIdle(false);
     }
@@ -131,10 +135,7 @@ final class UnsyncedWatchers {
   private void startReader(Watcher watcher) {
     CatchUp catchUp =
         new CatchUp(
-            store,
-            watcher,
-            synced.view(),
-            revision -> hub.execute(() -> readerEnded(watcher, revision)));
+            store, watcher, synced.view(), end -> hub.execute(() -> readerEnded(watcher, end)));
     try {
       readers.execute(catchUp);
       watcher.setCatchingUp(true);
@@ -143,10 +144,23 @@ final class UnsyncedWatchers {
     }
   }
 
-  private void readerEnded(Watcher watcher, long sentRevision) {
+  private void readerEnded(Watcher watcher, CatchUp.End end) {
     watcher.setCatchingUp(false);
-    watcher.sentThrough(sentRevision);
+    watcher.sentThrough(end.sentRevision());
     watcher.setIdle(false);
-    catchUp(watcher);
+    if (end.tooLargeRevision() > 0 && !watcher.closed()) {
+      giveUp(watcher, end.tooLargeRevision());
+    } else {
+      catchUp(watcher);
+    }
+  }
+
+  /** Ends a watcher as a compaction would. Clients then list again, and watch from there. */
+  private void giveUp(Watcher watcher, long revision) {
+    log.atWarn()
+        .addKeyValue("revision", revision)
+        .log("ended a watcher: the previous values of a revision need too much memory");
+    watchers.remove(watcher);
+    watcher.stream().cancel(watcher, store.identity().header(0), revision + 1, TOO_LARGE);
   }
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +16,14 @@ import org.jspecify.annotations.Nullable;
  * events are safe for any thread, because a {@link CatchUp} sends while the hub does.
  */
 final class WatchStream {
-  /** Bytes of events after which a response is full, at the end of a revision. */
-  static final int RESPONSE_BYTES = 512 << 10;
+  /** Bytes of events after which a sender checks for room again, at the end of a revision. */
+  static final int BURST_BYTES = 512 << 10;
+
+  /**
+   * Bytes of events in a response that holds several revisions. etcd sends each revision alone to a
+   * watcher that keeps up, so such a response must be far below every client's limit.
+   */
+  static final int MERGED_BYTES_MAX = 32 << 10;
 
   /** The watch id of a response that belongs to no watcher. */
   static final long NO_WATCHER = -1;
@@ -95,6 +102,13 @@ final class WatchStream {
     send(WatchResponse.newBuilder().setHeader(header).setWatchId(NO_WATCHER).build());
   }
 
+  /** Confirms that one watcher has been sent every event up to the header's revision. */
+  synchronized void sendProgress(Watcher watcher, byte[] header) {
+    if (!watcher.closed()) {
+      send(frame(watcher, header, List.of()));
+    }
+  }
+
   private synchronized void send(WatchFrame frame) {
     if (!ended && !call.isCancelled()) {
       call.onNext(frame);
@@ -102,48 +116,75 @@ final class WatchStream {
   }
 
   /**
-   * Sends events of whole revisions, in fragments if they are large and the watcher allows it
-   * (W-16).
+   * Sends events of whole revisions. The events of a revision stay together (W-10).
    *
+   * @param header gives the header of a response, by its last revision
    * @return false if the watcher is closed
    */
-  synchronized boolean send(Watcher watcher, byte[] header, List<byte[]> events) {
+  synchronized boolean send(
+      Watcher watcher, LongFunction<byte[]> header, List<EncodedEvent> events) {
     if (watcher.closed()) {
       return false;
     }
+    for (int from = 0, to; from < events.size(); from = to) {
+      to = endOfResponse(events, from);
+      sendResponse(watcher, header.apply(events.get(to - 1).revision), events.subList(from, to));
+    }
+    return true;
+  }
+
+  /** The index after the first revision, and after the later ones that fit into its response. */
+  private static int endOfResponse(List<EncodedEvent> events, int from) {
+    int end = from;
+    long bytes = 0;
+    for (int at = from; at < events.size(); at++) {
+      EncodedEvent event = events.get(at);
+      bytes += event.bytes.length;
+      if (bytes > MERGED_BYTES_MAX && end > from) {
+        break;
+      }
+      if (at + 1 == events.size() || events.get(at + 1).revision != event.revision) {
+        end = at + 1;
+      }
+    }
+    return end;
+  }
+
+  /** Sends fragments if the response is large and the watcher allows it (W-16). */
+  private void sendResponse(Watcher watcher, byte[] header, List<EncodedEvent> events) {
     WatchFrame whole = frame(watcher, header, events);
     if (watcher.options().fragments() && whole.size() >= fragmentBytes && events.size() > 1) {
       sendFragments(watcher, header, events);
     } else {
       send(whole);
     }
-    return true;
   }
 
-  private static WatchFrame frame(Watcher watcher, byte[] header, List<byte[]> events) {
+  private static WatchFrame frame(Watcher watcher, byte[] header, List<EncodedEvent> events) {
     WatchFrame frame = new WatchFrame().add(header).add(watcher.idPiece());
-    events.forEach(frame::add);
+    events.forEach(event -> frame.add(event.bytes));
     return frame;
   }
 
-  private void sendFragments(Watcher watcher, byte[] header, List<byte[]> events) {
-    List<byte[]> some = new ArrayList<>();
+  private void sendFragments(Watcher watcher, byte[] header, List<EncodedEvent> events) {
+    List<EncodedEvent> some = new ArrayList<>();
     int empty = frame(watcher, header, some).add(EventEncoder.fragment()).size();
     int size = empty;
-    for (byte[] event : events) {
-      if (!some.isEmpty() && size + event.length >= fragmentBytes) {
+    for (EncodedEvent event : events) {
+      if (!some.isEmpty() && size + event.bytes.length >= fragmentBytes) {
         send(frame(watcher, header, some).add(EventEncoder.fragment()));
         some.clear();
         size = empty;
       }
       some.add(event);
-      size += event.length;
+      size += event.bytes.length;
     }
     send(frame(watcher, header, some));
   }
 
   /** Closes a watcher and sends its last response. */
-  synchronized void cancel(Watcher watcher, ResponseHeader header, long compactRevision) {
+  synchronized void cancel(
+      Watcher watcher, ResponseHeader header, long compactRevision, String reason) {
     watcher.close();
     watchers.remove(watcher.id());
     send(
@@ -152,6 +193,7 @@ final class WatchStream {
             .setWatchId(watcher.id())
             .setCanceled(true)
             .setCompactRevision(compactRevision)
+            .setCancelReason(reason)
             .build());
   }
 

@@ -78,7 +78,7 @@ final class WatchStreams {
     Watcher watcher = stream.watcher(watchId);
     if (watcher != null) {
       close(watcher);
-      stream.cancel(watcher, store.identity().header(synced.view().revision()), 0);
+      stream.cancel(watcher, store.identity().header(synced.view().revision()), 0, "");
     }
   }
 

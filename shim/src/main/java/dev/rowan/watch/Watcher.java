@@ -20,7 +20,7 @@ final class Watcher {
   private final byte[] idPiece;
 
   /** Encoded events of the commit that is being delivered. */
-  private final List<byte[]> pending = new ArrayList<>(1);
+  private final List<EncodedEvent> pending = new ArrayList<>(1);
 
   private long nextRevision;
   private boolean synced;
@@ -71,7 +71,7 @@ final class Watcher {
     return change.deletion() ? options.deletions : options.puts;
   }
 
-  List<byte[]> pending() {
+  List<EncodedEvent> pending() {
     return pending;
   }
 

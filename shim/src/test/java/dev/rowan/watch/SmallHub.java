@@ -26,6 +26,8 @@ final class SmallHub implements AutoCloseable {
   private static final Duration CALL_MAX = Duration.ofSeconds(30);
   private static final int MESSAGE_BYTES_MAX = 1 << 20;
 
+  static final int EVENT_BYTES_MAX = 16 << 20;
+
   final SmallStore store;
   final WatchHub hub;
 
@@ -42,7 +44,8 @@ final class SmallHub implements AutoCloseable {
     Identity identity = Identity.of(store.state.head().clusterId(), SmallStore.MEMBER, 2);
     hub =
         new WatchHub(
-            new WatchedStore(identity, store.state.index(), values, new Metrics("test")),
+            new WatchedStore(
+                identity, store.state.index(), values, new Metrics("test"), EVENT_BYTES_MAX),
             readers,
             progressInterval,
             Assertions::fail);

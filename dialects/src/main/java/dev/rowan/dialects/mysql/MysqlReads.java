@@ -1,11 +1,10 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.ChangesPage;
-import dev.rowan.dialects.Columns;
+import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.Places;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.server.ServerReads;
 import java.sql.Connection;
@@ -15,14 +14,16 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The queries of MySQL and MariaDB that read the log. */
 final class MysqlReads extends ServerReads {
-  /** Ids of one query. */
-  private static final int IDS_MAX = 1_000;
+  /** Ids of one query. The server sends all their rows, also after they have become too large. */
+  private static final int IDS_MAX = 64;
+
+  /** Rows that the driver holds at a time. Without a limit, it holds the whole result. */
+  private static final int FETCHED_ROWS = 8;
 
   private static final String HEAD_AND_TOKEN =
       HEAD
@@ -68,30 +69,30 @@ final class MysqlReads extends ServerReads {
   }
 
   @Override
-  protected @Nullable LogRow[] rows(Connection connection, long[] ids)
+  protected FoundRows rows(Connection connection, long[] ids, long bytesMax)
       throws SQLException, LogException {
     long known = lag.newest();
-    @Nullable LogRow[] found = find(connection, ids);
-    if (Arrays.stream(found).noneMatch(Objects::isNull)) {
+    FoundRows found = find(connection, ids, bytesMax);
+    List<@Nullable LogRow> rows = found.list();
+    if (rows == null || !rows.contains(null)) {
       return found;
     }
     // The missing rows are pruned, or this server hasn't applied them yet and its head is refused.
     lag.check(known, head(connection).head().position());
-    return find(connection, ids);
+    return find(connection, ids, bytesMax);
   }
 
-  private @Nullable LogRow[] find(Connection connection, long[] ids) throws SQLException {
-    @Nullable LogRow[] found = new @Nullable LogRow[ids.length];
-    Places places = new Places(ids);
-    for (int from = 0; from < ids.length; from += IDS_MAX) {
+  private FoundRows find(Connection connection, long[] ids, long bytesMax) throws SQLException {
+    FoundRows found = new FoundRows(ids, bytesMax);
+    for (int from = 0; from < ids.length && !found.tooLarge(); from += IDS_MAX) {
       String some =
           Arrays.stream(ids, from, Math.min(ids.length, from + IDS_MAX))
               .mapToObj(Long::toString)
               .collect(Collectors.joining(","));
-      try (PreparedStatement select = prepare(connection, ROW + " WHERE id IN (" + some + ")");
-          ResultSet result = select.executeQuery()) {
-        while (result.next()) {
-          places.put(Columns.row(result), found);
+      try (PreparedStatement select = prepare(connection, ROW + " WHERE id IN (" + some + ")")) {
+        select.setFetchSize(FETCHED_ROWS);
+        try (ResultSet result = select.executeQuery()) {
+          found.take(result);
         }
       }
     }

@@ -1,10 +1,8 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.Columns;
+import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.Places;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.server.ServerReads;
 import java.sql.Connection;
@@ -19,6 +17,18 @@ final class PostgresReads extends ServerReads {
   static final String HEAD_AND_ROLE = HEAD + ", pg_is_in_recovery(), s.schema_version" + FROM_HEAD;
 
   static final String TOKEN_AT = "(SELECT token FROM {head} WHERE position = ?)";
+
+  private static final String ROWS = ROW + " WHERE id = ANY (?)";
+
+  /**
+   * Ends with the first row that exceeds a limit, because the driver holds a whole result in
+   * memory. The server knows a value's length without reading the value.
+   */
+  private static final String ROWS_UP_TO_BYTES =
+      "SELECT * FROM (SELECT *, sum(octet_length(value)) OVER"
+          + " (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier FROM ("
+          + ROWS
+          + ") found) counted WHERE coalesce(earlier, 0) <= ?";
 
   private static final PostgresChanges.Search CHANGES = new PostgresChanges.Search();
 
@@ -72,15 +82,16 @@ final class PostgresReads extends ServerReads {
   }
 
   @Override
-  protected @Nullable LogRow[] rows(Connection connection, long[] ids) throws SQLException {
-    @Nullable LogRow[] found = new @Nullable LogRow[ids.length];
-    Places places = new Places(ids);
-    try (PreparedStatement select = prepare(connection, ROW + " WHERE id = ANY (?)")) {
+  protected FoundRows rows(Connection connection, long[] ids, long bytesMax) throws SQLException {
+    FoundRows found = new FoundRows(ids, bytesMax);
+    boolean limited = bytesMax < Long.MAX_VALUE;
+    try (PreparedStatement select = prepare(connection, limited ? ROWS_UP_TO_BYTES : ROWS)) {
       select.setObject(1, ids);
+      if (limited) {
+        select.setLong(2, bytesMax);
+      }
       try (ResultSet result = select.executeQuery()) {
-        while (result.next()) {
-          places.put(Columns.row(result), found);
-        }
+        found.take(result);
       }
     }
     return found;

@@ -105,8 +105,9 @@ public abstract class ServerLog implements RevisionLog {
   }
 
   @Override
-  public final List<@Nullable LogRow> rows(long[] ids) throws LogException {
-    return Arrays.asList(connections.call("reading", connection -> reads.rows(connection, ids)));
+  public final @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax)
+      throws LogException {
+    return connections.call("reading", connection -> reads.rows(connection, ids, bytesMax)).list();
   }
 
   @Override

@@ -3,9 +3,9 @@ package dev.rowan.dialects.server;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.Continuity;
+import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.RevisionLog.LoadVisitor;
@@ -154,7 +154,7 @@ public abstract class ServerReads {
       throws SQLException, LogException;
 
   /** Reads the rows with these ids, in the order of the ids. */
-  protected abstract @Nullable LogRow[] rows(Connection connection, long[] ids)
+  protected abstract FoundRows rows(Connection connection, long[] ids, long bytesMax)
       throws SQLException, LogException;
 
   final Head load(Connection connection, LoadVisitor visitor) throws SQLException, LogException {

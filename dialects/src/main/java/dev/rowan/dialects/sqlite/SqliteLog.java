@@ -14,7 +14,6 @@ import dev.rowan.dialects.Schema;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -167,14 +166,9 @@ public final class SqliteLog implements RevisionLog {
   }
 
   @Override
-  public List<@Nullable LogRow> rows(long[] ids) throws LogException {
+  public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
     checkOpen();
-    @Nullable LogRow[] found = new @Nullable LogRow[ids.length];
-    readers.read(reader -> {
-      reader.rows(ids, found);
-      return found;
-    });
-    return Arrays.asList(found);
+    return readers.read(reader -> reader.rows(ids, bytesMax)).list();
   }
 
   @Override

@@ -5,11 +5,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.Continuity;
+import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.Places;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.RevisionLog.LoadVisitor;
 import dev.rowan.dialects.RevisionLog.LogSize;
@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,10 +90,10 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /** Puts the rows with these ids into {@code found}. */
-  void rows(long[] ids, @Nullable LogRow[] found) throws SQLException {
-    Places places = new Places(ids);
+  FoundRows rows(long[] ids, long bytesMax) throws SQLException {
+    FoundRows found = new FoundRows(ids, bytesMax);
     int next = 0;
-    while (next < ids.length) {
+    while (next < ids.length && !found.tooLarge()) {
       int width = width(ids.length - next);
       PreparedStatement select = rowsById[Arrays.binarySearch(WIDTHS, width)];
       for (int i = 0; i < width; i++) {
@@ -102,12 +101,11 @@ final class SqliteReader implements AutoCloseable {
         select.setLong(i + 1, ids[Math.min(next + i, ids.length - 1)]);
       }
       try (ResultSet result = select.executeQuery()) {
-        while (result.next()) {
-          places.put(Columns.row(result), found);
-        }
+        found.take(result);
       }
       next += width;
     }
+    return found;
   }
 
   private static int width(int count) {

@@ -1,11 +1,9 @@
-package dev.rowan.rpc;
+package dev.rowan.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.apply.Change;
-import dev.rowan.apply.ValueCache;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -74,11 +72,7 @@ class AnswerRowsTest {
 
   @Test
   void answersThatHaveNoRoomTogetherWaitForEachOther() throws Exception {
-    long bytes =
-        LongStream.of(ids)
-            .mapToObj(AnswerRowsTest::row)
-            .mapToLong(KeyValue::getSerializedSize)
-            .sum();
+    long bytes = ValueCache.heapBytes(values.cached(ids));
     try (AnswerRows first = new AnswerRows(values, pieces::incrementAndGet)) {
       assertThat(first.read(ids)).hasSize(ROWS);
       try (AnswerRows second = new AnswerRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
@@ -88,6 +82,17 @@ class AnswerRowsTest {
     }
     try (AnswerRows second = new AnswerRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
       assertThat(second.read(ids)).hasSize(ROWS);
+    }
+  }
+
+  @Test
+  void smallAnswerIsMadeWhileLargeOnesTakeAllMemory() throws Exception {
+    long bytes = ValueCache.heapBytes(values.cached(ids));
+    try (AnswerRows large = new AnswerRows(values, () -> {}, bytes);
+        AnswerRows small = new AnswerRows(values, () -> {}, bytes)) {
+      assertThat(large.read(ids)).hasSize(ROWS);
+
+      assertThat(small.read(new long[] {ids[0]})).containsExactly(row(ids[0]));
     }
   }
 }
