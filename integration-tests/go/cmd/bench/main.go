@@ -25,7 +25,7 @@ var (
 	shared   = flag.Bool("instances", false, "measure several instances of Rowan over one database instead")
 	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
 	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
-	secure   = flag.Bool("tls", false, "with -soak: serve with TLS")
+	secure   = flag.Bool("tls", false, "with -soak or -newcomers: serve with TLS")
 	out      = flag.String("out", "", "write the table to this file too")
 	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
 )
@@ -58,8 +58,8 @@ func main() {
 }
 
 func run() error {
-	if *minutes < 1 && (*secure || *limit > 0) {
-		return errors.New("-tls and -memory need -soak")
+	if *minutes < 1 && (*secure && !*newcomers || *limit > 0) {
+		return errors.New("-memory needs -soak, and -tls needs -soak or -newcomers")
 	}
 	size := full
 	if *quick {
@@ -80,6 +80,9 @@ func run() error {
 	}
 	if *three {
 		return measureQuorum(size)
+	}
+	if *newcomers {
+		return measureNewcomers(size)
 	}
 	if *console {
 		return measureConsole(size)

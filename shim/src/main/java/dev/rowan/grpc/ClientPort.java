@@ -105,7 +105,7 @@ public final class ClientPort implements AutoCloseable {
     keepAlive(builder, config.keepalive());
     var setup = setup(address, config.http().isEmpty() ? http : null);
     builder
-        .bossEventLoopGroup(loops.group())
+        .bossEventLoopGroup(loops.acceptor())
         .workerEventLoopGroup(loops.group())
         .channelFactory(socket(address)::get)
         .directExecutor()

@@ -11,6 +11,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -19,11 +20,16 @@ import java.util.concurrent.TimeUnit;
  * {@code loop-1-…}. There is one for two processors. The others are for the sequencer and the
  * database.
  *
- * @param group accepts connections and serves them
+ * <p>A thread of its own, {@code accept-…}, accepts connections. Netty accepts few in each turn of
+ * a loop, and a busy loop takes milliseconds for a turn, so new clients would wait in line.
+ *
+ * @param acceptor accepts connections
+ * @param group serves connections
  * @param epoll whether the threads use epoll, which unix sockets need, and not NIO
  * @param reusePort whether other processes may listen on the same ports, which needs epoll
  */
-public record EventLoops(EventLoopGroup group, boolean epoll, boolean reusePort)
+public record EventLoops(
+    EventLoopGroup acceptor, EventLoopGroup group, boolean epoll, boolean reusePort)
     implements AutoCloseable {
   private static final int CLOSE_TIMEOUT_SECONDS = 2;
 
@@ -37,8 +43,9 @@ public record EventLoops(EventLoopGroup group, boolean epoll, boolean reusePort)
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     var factory = new DefaultThreadFactory("loop", true);
     var io = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    return new EventLoops(
-        new MultiThreadIoEventLoopGroup(threads, factory, io), Epoll.isAvailable(), reusePort);
+    var group = new MultiThreadIoEventLoopGroup(threads, factory, io);
+    var acceptor = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("accept", true), io);
+    return new EventLoops(acceptor, group, Epoll.isAvailable(), reusePort);
   }
 
   /**
@@ -68,8 +75,10 @@ public record EventLoops(EventLoopGroup group, boolean epoll, boolean reusePort)
 
   @Override
   public void close() {
-    group
-        .shutdownGracefully(0, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    for (EventLoopGroup threads : List.of(acceptor, group)) {
+      threads
+          .shutdownGracefully(0, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
   }
 }

@@ -28,7 +28,7 @@ final class HttpListener {
       throws StartException {
     ChannelFuture bound =
         new ServerBootstrap()
-            .group(loops.group())
+            .group(loops.acceptor(), loops.group())
             .channelFactory(socket::get)
             .childHandler(
                 new ChannelInitializer<Channel>() {
