@@ -24,8 +24,16 @@ public final class Rowan {
   /** A server over a new SQLite file with this heap, in MiB; returns when it serves. */
   public static Server withHeap(int megabytes, String... flags) {
     Path folder = Server.newFolder("rowan-heap");
+    return withHeap(megabytes, folder, "sqlite://" + folder.resolve("rowan.db"), flags);
+  }
+
+  /** A server over a database with this heap, in MiB; returns when it serves. */
+  public static Server overWithHeap(String endpoint, int megabytes) {
+    return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint);
+  }
+
+  private static Server withHeap(int megabytes, Path folder, String endpoint, String... flags) {
     int port = Ports.free();
-    String endpoint = "sqlite://" + folder.resolve("rowan.db");
     List<String> jvm = List.of("-Xmx" + megabytes + "m", "-XX:+ExitOnOutOfMemoryError");
     ServerProcess process = launch(jvm, folder, port, endpoint, flags);
     return new Server("rowan-heap", process.awaitReady(), port, folder);

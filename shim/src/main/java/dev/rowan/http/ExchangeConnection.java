@@ -2,6 +2,7 @@ package dev.rowan.http;
 
 import static java.util.Objects.requireNonNull;
 
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implements Responder {
   private @Nullable ChannelHandlerContext context;
+  private @Nullable ChannelFuture lastWrite;
   private Reading reading = Reading.NONE;
 
   /** The request that is being served, or null between requests. */
@@ -47,6 +49,18 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   @Override
   public final EventExecutor loop() {
     return context().executor();
+  }
+
+  /** Sends a part of an answer. */
+  final ChannelFuture send(Object part) {
+    ChannelFuture written = context().writeAndFlush(part);
+    lastWrite = written;
+    return written;
+  }
+
+  @Override
+  public final void whenWritten(Runnable task) {
+    requireNonNull(lastWrite).addListener(_ -> task.run());
   }
 
   @Override

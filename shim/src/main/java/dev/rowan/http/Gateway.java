@@ -6,6 +6,8 @@ import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
@@ -19,6 +21,8 @@ import java.util.concurrent.Executor;
 public final class Gateway {
   /** Prefix of all paths. */
   static final String PREFIX = "/v3/";
+
+  static final ByteString LINE_END = ByteString.copyFromUtf8("\n");
 
   /** Headers of every successful answer. */
   static final List<Answer.Header> HEADERS =
@@ -37,6 +41,7 @@ public final class Gateway {
   private final Executor threads;
   private final Duration messageTimeMax;
   private final BodyBudget bodies = BodyBudget.ofHeap();
+  private final BodyBudget answers = BodyBudget.forAnswers();
 
   /**
    * Creates a gateway to the services of a channel.
@@ -64,6 +69,10 @@ public final class Gateway {
 
   BodyBudget bodies() {
     return bodies;
+  }
+
+  BodyBudget answers() {
+    return answers;
   }
 
   boolean serves(String path) {
@@ -160,7 +169,12 @@ public final class Gateway {
   }
 
   /** The answer to a successful call with one reply. */
-  static Answer success(String json) {
-    return new Answer(HttpResponseStatus.OK, HEADERS, ByteString.copyFromUtf8(json));
+  static Answer success(ByteString json) {
+    return new Answer(HttpResponseStatus.OK, HEADERS, json);
+  }
+
+  /** A line of a streamed answer, as it is sent. */
+  static ByteBuf line(ByteString json) {
+    return Unpooled.wrappedBuffer(json.concat(LINE_END).asReadOnlyByteBuffer());
   }
 }

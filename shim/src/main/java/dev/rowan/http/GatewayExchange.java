@@ -48,7 +48,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     objects = new JsonObjects(gateway.bodyBytesMax(), gateway.bodies());
     call = gateway.channel().newCall(method, CallOptions.DEFAULT);
     boolean lines = !method.getType().serverSendsOneMessage();
-    replies = new GatewayReplies(call, lines, responder, gateway.threads(), this);
+    replies = new GatewayReplies(call, lines, responder, gateway, this);
   }
 
   /** Begins to serve a request whose body is still to come. */

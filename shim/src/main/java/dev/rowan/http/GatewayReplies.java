@@ -1,12 +1,13 @@
 package dev.rowan.http;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,15 +40,24 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     DONE
   }
 
+  /** A message, and its share of the memory if it is large. */
+  private record Reply(Message message, @Nullable JsonAnswer large) {}
+
+  private record Printed(ByteString json, @Nullable JsonAnswer large) {}
+
+  private static final ByteString EMPTY = ByteString.copyFromUtf8("{}");
+  private static final ByteString RESULT = ByteString.copyFromUtf8("{\"result\":");
+  private static final ByteString RESULT_END = ByteString.copyFromUtf8("}");
+
   private final ClientCall<Message, Message> call;
   private final boolean lines;
   private final Responder responder;
-  private final Executor threads;
+  private final Gateway gateway;
   private final GatewayExchange exchange;
-  private final Deque<Message> received = new ArrayDeque<>();
+  private final Deque<Reply> received = new ArrayDeque<>();
   private State state = State.NEW;
   private boolean lineSent;
-  private @Nullable String whole;
+  private @Nullable Printed whole;
   private @Nullable Status closed;
 
   /**
@@ -59,12 +69,12 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
       ClientCall<Message, Message> call,
       boolean lines,
       Responder responder,
-      Executor threads,
+      Gateway gateway,
       GatewayExchange exchange) {
     this.call = call;
     this.lines = lines;
     this.responder = responder;
-    this.threads = threads;
+    this.gateway = gateway;
     this.exchange = exchange;
   }
 
@@ -94,7 +104,16 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   }
 
   private void take(Message message) {
-    received.add(message);
+    if (state == State.DONE) {
+      return;
+    }
+    try {
+      boolean large = message.getSerializedSize() > IN_PLACE_BYTES_MAX;
+      received.add(new Reply(message, large ? new JsonAnswer(message, gateway.answers()) : null));
+    } catch (StatusRuntimeException noMemory) {
+      fail(noMemory.getStatus());
+      return;
+    }
     drain();
   }
 
@@ -106,12 +125,13 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   /** Sends what was received, as far as the client reads it. */
   void drain() {
     while (state == State.OPEN && !received.isEmpty() && responder.writable()) {
-      Message message = received.remove();
-      if (message.getSerializedSize() <= IN_PLACE_BYTES_MAX) {
-        emit(Json.print(message));
+      Reply reply = received.remove();
+      JsonAnswer large = reply.large;
+      if (large == null) {
+        emit(new Printed(ByteString.copyFromUtf8(Json.print(reply.message)), null));
       } else {
         state = State.PRINTING;
-        threads.execute(() -> printElsewhere(message));
+        gateway.threads().execute(() -> printElsewhere(large));
       }
     }
     if (state == State.OPEN && received.isEmpty() && closed != null) {
@@ -119,51 +139,76 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     }
   }
 
-  private void printElsewhere(Message message) {
-    Runnable next;
+  private void printElsewhere(JsonAnswer large) {
+    Status failure;
     try {
-      String json = Json.print(message);
-      next = () -> printed(json);
+      Printed printed = new Printed(large.print(), large);
+      responder.loop().execute(() -> printed(printed));
+      return;
+    } catch (StatusRuntimeException noMemory) {
+      failure = noMemory.getStatus();
     } catch (RuntimeException | Error e) {
       log.atError().setCause(e).log("an answer could not be written");
-      next = () -> fail(Status.INTERNAL.withDescription("rowan: internal error"));
+      failure = Status.INTERNAL.withDescription("rowan: internal error");
     }
-    responder.loop().execute(next);
+    large.release();
+    Status status = failure;
+    responder.loop().execute(() -> fail(status));
   }
 
-  private void printed(String json) {
+  private void printed(Printed printed) {
     if (state == State.PRINTING) {
       state = State.OPEN;
-      emit(json);
+      emit(printed);
       drain();
+    } else {
+      release(printed.large);
     }
   }
 
-  private void emit(String json) {
+  private void emit(Printed printed) {
     if (!lines) {
-      whole = json;
+      whole = printed;
       return;
     }
     lineSent = true;
-    responder.line("{\"result\":" + json + "}");
+    responder.line(RESULT.concat(printed.json).concat(RESULT_END));
+    releaseWhenWritten(printed.large);
     call.request(1);
+  }
+
+  private void releaseWhenWritten(@Nullable JsonAnswer large) {
+    if (large != null) {
+      responder.whenWritten(large::release);
+    }
+  }
+
+  private static void release(@Nullable JsonAnswer large) {
+    if (large != null) {
+      large.release();
+    }
   }
 
   private void finish(Status status) {
     state = State.DONE;
+    Printed last = whole;
+    whole = null;
     exchange.answered();
     if (!status.isOk()) {
       answer(status);
     } else if (lines) {
       responder.end();
     } else {
-      responder.whole(Gateway.success(whole == null ? "{}" : whole));
+      responder.whole(Gateway.success(last == null ? EMPTY : last.json));
+    }
+    if (last != null) {
+      releaseWhenWritten(last.large);
     }
   }
 
   private void answer(Status status) {
     if (lineSent) {
-      responder.line(Gateway.errorLine(status));
+      responder.line(ByteString.copyFromUtf8(Gateway.errorLine(status)));
       responder.end();
     } else {
       // Only what the service itself refuses looks like a line of its stream, as in etcd.
@@ -185,7 +230,11 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   void abandon() {
     boolean running = state == State.OPEN || state == State.PRINTING;
     state = State.DONE;
+    received.forEach(reply -> release(reply.large));
     received.clear();
+    if (whole != null) {
+      release(whole.large);
+    }
     if (running) {
       call.cancel("the HTTP request is over", null);
     }

@@ -1,8 +1,7 @@
 package dev.rowan.http;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.grpc.ClientPort;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.DuplexChannel;
@@ -224,18 +223,15 @@ final class HttpConnection extends ExchangeConnection {
     HttpUtil.setContentLength(response, answer.body().size());
     answer.headers().forEach(header -> response.headers().set(header.name(), header.value()));
     beginAnswer(response);
-    context().writeAndFlush(response).addListener(this::sent);
+    send(response).addListener(this::sent);
   }
 
   @Override
-  public void line(String json) {
+  public void line(ByteString json) {
     if (!state.answerBegun()) {
       beginLines(true);
     }
-    ByteBuf line = context().alloc().buffer(json.length() + 1);
-    ByteBufUtil.writeUtf8(line, json);
-    line.writeByte('\n');
-    var _ = context().writeAndFlush(new DefaultHttpContent(line));
+    var _ = send(new DefaultHttpContent(Gateway.line(json)));
   }
 
   @Override

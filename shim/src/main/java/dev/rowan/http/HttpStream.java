@@ -1,8 +1,9 @@
 package dev.rowan.http;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -23,6 +24,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -48,6 +50,8 @@ final class HttpStream implements Responder {
   private boolean answerBegun;
 
   /** Whether the answer has no body, whatever its length is said to be. */
+  private @Nullable ChannelFuture lastWrite;
+
   private boolean headersOnly;
 
   HttpStream(
@@ -169,15 +173,20 @@ final class HttpStream implements Responder {
   }
 
   @Override
-  public void line(String json) {
+  public void line(ByteString json) {
     if (!answerBegun) {
       beginAnswer(HttpResponseStatus.OK, new DefaultHttpHeaders(), Gateway.HEADERS);
     }
-    ByteBuf line = ctx.alloc().buffer(json.length() + 1);
-    ByteBufUtil.writeUtf8(line, json);
-    line.writeByte('\n');
-    var _ = handler.encoder().writeData(ctx, stream.id(), line, 0, false, ctx.newPromise());
+    lastWrite =
+        handler
+            .encoder()
+            .writeData(ctx, stream.id(), Gateway.line(json), 0, false, ctx.newPromise());
     handler.flush(ctx);
+  }
+
+  @Override
+  public void whenWritten(Runnable task) {
+    Objects.requireNonNull(lastWrite).addListener(_ -> task.run());
   }
 
   @Override
@@ -203,14 +212,15 @@ final class HttpStream implements Responder {
   private void finish(ByteBuf last) {
     exchange = null;
     boolean sending = stream.state().remoteSideOpen();
-    handler
-        .encoder()
-        .writeData(ctx, stream.id(), last, 0, true, ctx.newPromise())
-        .addListener(written -> {
-          if (sending) {
-            reset(Http2Error.NO_ERROR);
-          }
-        });
+    lastWrite =
+        handler
+            .encoder()
+            .writeData(ctx, stream.id(), last, 0, true, ctx.newPromise())
+            .addListener(written -> {
+              if (sending) {
+                reset(Http2Error.NO_ERROR);
+              }
+            });
     handler.flush(ctx);
   }
 

@@ -36,6 +36,10 @@ final class Json {
     }
   }
 
+  static void print(MessageOrBuilder message, Appendable target) throws IOException {
+    PRINTER.appendTo(message, target);
+  }
+
   /**
    * Parses a JSON object as a message.
    *

@@ -1,5 +1,6 @@
 package dev.rowan.http;
 
+import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.EventExecutor;
 
 /**
@@ -16,7 +17,10 @@ interface Responder {
    * Sends a line of a streamed answer. The text has no line break. The first line begins the
    * answer.
    */
-  void line(String json);
+  void line(ByteString json);
+
+  /** Runs a task once everything that was sent so far is written or dropped. */
+  void whenWritten(Runnable task);
 
   /** Ends a streamed answer. */
   void end();

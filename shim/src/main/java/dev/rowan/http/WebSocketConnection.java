@@ -1,5 +1,7 @@
 package dev.rowan.http;
 
+import com.google.protobuf.ByteString;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -66,13 +68,14 @@ final class WebSocketConnection extends ExchangeConnection {
 
   @Override
   public void whole(Answer answer) {
-    line(answer.body().toStringUtf8().strip());
+    ByteString body = answer.body();
+    line(body.endsWith(Gateway.LINE_END) ? body.substring(0, body.size() - 1) : body);
     end();
   }
 
   @Override
-  public void line(String json) {
-    var _ = context().writeAndFlush(new TextWebSocketFrame(json));
+  public void line(ByteString json) {
+    var _ = send(new TextWebSocketFrame(Unpooled.wrappedBuffer(json.asReadOnlyByteBuffer())));
   }
 
   @Override
