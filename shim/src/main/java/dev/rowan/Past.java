@@ -23,6 +23,7 @@ final class Past {
   final Resources resources;
   private final LoadedLog read;
   private final @Nullable HistoryConfig config;
+  private final List<String> metricsPrefixes;
   private final Threads threads;
   private final ResourceSizes sizes;
   private final ResourceWrites writes = new ResourceWrites();
@@ -30,12 +31,19 @@ final class Past {
   Past(LoadedLog read, ServerConfig config, Threads threads) {
     this.read = read;
     this.config = config.history();
+    this.metricsPrefixes = config.http().metricsPrefixes();
     this.threads = threads;
     Duration timeout = config.timing().requestTimeout();
     store = new PastStore(read.log(), read.state().index(), read.state().values(), this.config);
     reads = new Readers(threads.history, timeout);
     sizes = new ResourceSizes(read.log(), read.state().index(), threads.history, threads.timer);
     resources = new Resources(sizes, writes);
+  }
+
+  /** Whether /metrics, which needs no login, may name a key prefix. */
+  private boolean isPublic(String prefix) {
+    return !read.auth().current().enabled()
+        || metricsPrefixes.stream().anyMatch(each -> each.equals("*") || prefix.startsWith(each));
   }
 
   /** Counts the changes of a commit. */
@@ -52,7 +60,7 @@ final class Past {
   void start(Sequencer sequencer, BooleanSupplier responsible, Metrics metrics) {
     threads.every(ResourceSizes.PERIOD, sizes::check);
     threads.every(ResourceWrites.PERIOD, writes::note);
-    metrics.gauges().bindResources(resources::forMetrics);
+    metrics.gauges().bindResources(() -> resources.forMetrics(this::isPublic));
     if (read.kept() != null) {
       sequencer.keepIn(read.kept());
     }

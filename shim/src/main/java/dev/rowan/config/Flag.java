@@ -51,13 +51,22 @@ public enum Flag {
       METRICS_EXTENT,
       "basic",
       "extensive adds the histogram grpc_server_handling_seconds."),
+  METRICS_KEY_PREFIXES(
+      LISTENING,
+      PREFIXES,
+      "/registry/",
+      "Key prefixes that /metrics may name while users are enabled; * for all."),
   ENABLE_GRPC_GATEWAY(LISTENING, BOOL, "true", "Serve the JSON gateway, /v3/..., over HTTP."),
   ENABLE_CONSOLE(
       LISTENING,
       BOOL,
       "false",
       "Serve the console, a web page that shows the store, at /console/."),
-  CORS(LISTENING, ORIGINS, "*", "Origins whose pages may read HTTP responses."),
+  CORS(
+      LISTENING,
+      ORIGINS,
+      "*",
+      "Origins whose pages may use the API. With --enable-console, the default is the server's own."),
   HOST_WHITELIST(LISTENING, HOSTS, "*", "Host names that HTTP requests without TLS may use."),
   GRPC_KEEPALIVE_MIN_TIME(
       LISTENING,

@@ -196,7 +196,25 @@ final class Options {
                   + flags.get(Flag.ENABLE_GRPC_GATEWAY).label()
                   + " switches off. Remove one of the two");
     }
-    return new Http(names(Flag.CORS, ORIGIN), names(Flag.HOST_WHITELIST, HOST));
+    Set<String> hosts = names(Flag.HOST_WHITELIST, HOST);
+    return new Http(
+        origins(),
+        hosts.isEmpty() ? Set.of("*") : hosts,
+        flags.get(Flag.METRICS_KEY_PREFIXES).names());
+  }
+
+  /** The console brings credentials into a browser, so other origins must then be named. */
+  private Set<String> origins() throws UsageException {
+    Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);
+    if (!flags.get(Flag.ENABLE_CONSOLE).bool()) {
+      return named.isEmpty() ? Set.of("*") : named;
+    }
+    if (named.contains("*")) {
+      flags.note(
+          "any website can use the store through a browser that opens the console: remove the flag",
+          flags.get(Flag.CORS));
+    }
+    return named;
   }
 
   /** Names that match a pattern, or {@code *}. */

@@ -134,15 +134,18 @@ public record ServerConfig(
   public record Kine(Endpoint endpoint, boolean replaced) {}
 
   /**
-   * Clients that may use HTTP.
+   * Clients that may use HTTP, and what they see without a login.
    *
-   * @param origins origins whose pages may read responses; {@code *} or empty for all
-   * @param hosts host names that requests without TLS may use; {@code *} or empty for all
+   * @param origins other origins whose pages may use the API; {@code *} for all
+   * @param hosts host names that requests without TLS may use; {@code *} for all
+   * @param metricsPrefixes key prefixes that /metrics may name while users are enabled; {@code *}
+   *     for all
    */
-  public record Http(Set<String> origins, Set<String> hosts) {
+  public record Http(Set<String> origins, Set<String> hosts, List<String> metricsPrefixes) {
     public Http {
       origins = Set.copyOf(origins);
       hosts = Set.copyOf(hosts);
+      metricsPrefixes = List.copyOf(metricsPrefixes);
     }
   }
 

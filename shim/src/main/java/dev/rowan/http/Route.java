@@ -52,7 +52,7 @@ record Route(
     String readableFor = null;
     HttpOrigins access = site.access();
     if (access != null) {
-      Answer refusal = access.refusal(headers, path, tls(ctx));
+      Answer refusal = access.refusal(head, path, tls(ctx));
       if (refusal != null) {
         return fixed(refusal, null);
       }

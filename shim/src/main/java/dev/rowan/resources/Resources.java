@@ -87,16 +87,20 @@ public final class Resources {
     return resources;
   }
 
-  /** The resources for metrics, whose number is limited: their prefixes are the labels. */
-  public synchronized List<Resource> forMetrics() {
+  /**
+   * The resources for metrics, whose number is limited: their prefixes are the labels.
+   *
+   * @param shown whether a prefix may be named; the others count as one
+   */
+  public synchronized List<Resource> forMetrics(Predicate<String> shown) {
     Map<ByteString, Resource.Builder> all =
-        by(part -> label(part.substring(0, ResourceName.length(part))), sizes.measured());
+        by(part -> label(part.substring(0, ResourceName.length(part)), shown), sizes.measured());
     return all.values().stream().map(Resource.Builder::build).toList();
   }
 
-  private ByteString label(ByteString prefix) {
+  private ByteString label(ByteString prefix, Predicate<String> shown) {
     boolean named = labelled.contains(prefix) || labelled.size() < LABELS_MAX;
-    if (named && prefix.isValidUtf8()) {
+    if (named && prefix.isValidUtf8() && shown.test(prefix.toStringUtf8())) {
       labelled.add(prefix);
       return prefix;
     }

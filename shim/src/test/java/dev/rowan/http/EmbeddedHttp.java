@@ -82,7 +82,8 @@ final class EmbeddedHttp implements AutoCloseable {
     channel.freezeTime();
     channel.pipeline().addLast(sent);
     new HttpPipeline(
-            Site.forClients(pages, gateway, null, new HttpOrigins(Set.of(), Set.of(), () -> false)))
+            Site.forClients(
+                pages, gateway, null, new HttpOrigins(Set.of("*"), Set.of("*"), () -> false)))
         .serve(channel.pipeline());
   }
 

@@ -46,7 +46,7 @@ class GatewayStreamTest {
             CallTracers.none(),
             new ForwardedCredentials());
     Gateway gateway = new Gateway(channel.channel(), 1_000, threads, TIME);
-    var access = new HttpOrigins(Set.of(), Set.of(), () -> false);
+    var access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
     var health =
         new Health(
             ReadGate.Read::run,

@@ -28,7 +28,7 @@ final class StartPagesTest {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final EventLoops loops = EventLoops.open();
   private final StartPages starting = new StartPages(checks, metrics.registry(), threads);
-  private final HttpOrigins access = new HttpOrigins(Set.of(), Set.of(), () -> false);
+  private final HttpOrigins access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
   private final HttpPipeline pipeline = new HttpPipeline(Site.forClients(starting, access));
   private ClientPort port;
   private InetSocketAddress address;
