@@ -101,6 +101,11 @@ public enum EtcdError {
   NAME_TOO_LONG(
       Code.INVALID_ARGUMENT, "rowan: the name of a user or role is longer than 2500 bytes"),
   /** Rowan's own: the database can't store a value of the request. */
+  JSON_TOO_LARGE(
+      Code.RESOURCE_EXHAUSTED,
+      "rowan: the answer is too large for JSON: ask for less, or use gRPC"),
+  OTHER_ORIGIN(
+      Code.PERMISSION_DENIED, "rowan: the page's origin is neither this server's nor in --cors"),
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),

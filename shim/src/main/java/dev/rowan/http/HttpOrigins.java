@@ -1,7 +1,7 @@
 package dev.rowan.http;
 
 import dev.rowan.access.Credentials;
-import io.grpc.Status;
+import dev.rowan.etcd.EtcdError;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -44,9 +44,7 @@ public record HttpOrigins(
     if (path.startsWith(Gateway.PREFIX)
         && !head.method().equals(HttpMethod.OPTIONS)
         && !allowsOrigin(headers, tls != null)) {
-      return Gateway.error(
-          Status.PERMISSION_DENIED.withDescription(
-              "rowan: the page's origin is neither this server's nor in --cors"));
+      return Gateway.error(EtcdError.OTHER_ORIGIN.status());
     }
     if (tls == null) {
       String host = host(headers);

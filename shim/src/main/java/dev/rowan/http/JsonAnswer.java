@@ -3,7 +3,6 @@ package dev.rowan.http;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rowan.etcd.EtcdError;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -73,9 +72,7 @@ final class JsonAnswer {
     } else if (taken.get() + bytes <= budget.bytesMax()) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     } else {
-      throw Status.RESOURCE_EXHAUSTED
-          .withDescription("rowan: the answer is too large for JSON: ask for less, or use gRPC")
-          .asRuntimeException();
+      throw EtcdError.JSON_TOO_LARGE.exception();
     }
   }
 
