@@ -46,10 +46,10 @@ database:
 # For mode quorum.
 quorum:
   # new for the first start. Set it to existing once the quorum serves, so that members without data
-  # join it. Members with data ignore the value. The README has the steps.
+  # join it. The first start after a restore needs new again. The README has the steps.
   initialClusterState: new
-  # Distinguishes quorums whose members have the same URLs. Empty: namespace and release name. Don't
-  # change it while there is data.
+  # Distinguishes quorums whose members have the same URLs. Empty: namespace and release name. Change
+  # it only to restore a snapshot.
   initialClusterToken: ""
   persistence:
     size: 8Gi

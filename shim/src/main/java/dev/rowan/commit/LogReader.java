@@ -52,7 +52,9 @@ final class LogReader {
     try {
       readOn(revisionLog.changesSince(state.head(), SYNC_ROWS_MAX));
     } catch (LogException.Pruned e) {
-      log.atWarn().addKeyValue("reason", e.getMessage()).log("away for too long, reading all anew");
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("missed pruned revisions; reloading the store");
       Reload reload = new Reload();
       Head read = revisionLog.load(reload);
       ChangesPage.checkOrder(state.head(), read);

@@ -197,12 +197,12 @@ public enum Flag {
       COMPACTION,
       RETENTION,
       "0",
-      "History to keep: hours, a duration, or a number of revisions; 0 keeps all."),
+      "Old revisions to keep: hours, a duration, or a number of revisions; 0 keeps all."),
   COMPACTION_BATCH_LIMIT(
       COMPACTION,
       COUNT,
       "1000",
-      "Maximum number of revisions deleted in one step of a compaction."),
+      "Maximum number of rows deleted in one step of a compaction. Values above 1000 count as 1000."),
   COMPACTION_SLEEP_INTERVAL(
       COMPACTION, DURATION, "10ms", "Pause between two steps of a compaction."),
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -165,6 +166,33 @@ class PagesIT {
 
       assertThat(printed).contains("restored", "compacted revision 3");
       assertThat(shell.folder().resolve("restored.rowan/rowan.db")).exists();
+    }
+  }
+
+  @Test
+  void chartsRestoreKeepsTheOldDataWhateverTheSnapshotIs() throws Exception {
+    Matcher script =
+        Pattern.compile("(?s)sh -c '(rowan restore .*?)'")
+            .matcher(Files.readString(Path.of("../charts/rowan/README.md")));
+    assertThat(script.find()).isTrue();
+    String restore = "./" + script.group(1).replace("CLUSTER", "rowan-0=http://127.0.0.1:2380");
+    try (Server server = Rowan.overSqlite();
+        PageShell shell = new PageShell("chart", server)) {
+      String printed =
+          shell.run(
+              """
+              mkdir data && echo old > data/marker
+              etcdctl snapshot save whole.snapshot
+              head -c 10000 whole.snapshot > copy.snapshot
+              %1$s || echo "refused, and data is $(cat data/marker)"
+              cp whole.snapshot copy.snapshot
+              %1$s
+              """
+                  .formatted(restore));
+
+      assertThat(printed).contains("refused, and data is old");
+      assertThat(shell.folder().resolve("data/rowan.db")).exists();
+      assertThat(shell.folder().resolve("before-TOKEN/marker")).hasContent("old");
     }
   }
 
