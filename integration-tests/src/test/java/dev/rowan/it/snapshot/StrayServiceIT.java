@@ -1,0 +1,47 @@
+package dev.rowan.it.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.it.Ports;
+import dev.rowan.it.PostgresServer;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Server;
+import dev.rowan.it.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * {@code rowan kine} searches two databases, and each of them with and without libpq's settings.
+ */
+final class StrayServiceIT {
+  @Test
+  void storeInKinesDatabaseIsFoundIfAServiceLeadsNowhere(@TempDir Path folder) throws Exception {
+    Path services = Files.writeString(folder.resolve("services"), "[s]\nhost=" + folder);
+    try (PostgresServer postgres = PostgresServer.start()) {
+      String endpoint = "postgres://postgres@:" + postgres.port();
+      logOfAStart(endpoint);
+
+      String log = logOfAStart(endpoint + "?service=s&servicefile=" + services);
+
+      assertThat(log)
+          .contains("the store is at postgres://localhost:" + postgres.port() + "/kubernetes");
+    }
+  }
+
+  private static String logOfAStart(String endpoint) {
+    int port = Ports.free();
+    ServerProcess process =
+        Rowan.command(
+            List.of(
+                "kine",
+                "--endpoint=" + endpoint,
+                "--listen-address=127.0.0.1:" + port,
+                "--metrics-bind-address=0"));
+    try (Server rowan = new Server("kine", process.awaitReady(), port, Server.newFolder("kine"))) {
+      return rowan.process().log();
+    }
+  }
+}
