@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  */
 final class Decoding {
   /** Time after which a request decodes no further value, until the others have had their turn. */
-  static final Duration PAGE_TIME_MAX = Duration.ofMillis(500);
+  static final Duration PAGE_TIME_MAX = Duration.ofSeconds(1);
 
   private final Lock turn = new ReentrantLock(true);
 

@@ -75,6 +75,43 @@ class PastManifestsTest {
   }
 
   @Test
+  void anObjectInYamlComesBackWithItsSecretHidden() throws Exception {
+    store.put(
+        KEY, "apiVersion: v1\ndata:\n  a: c3Vy\nkind: Secret\nmetadata:\n  name: a\n  uid: u\n");
+    store.delete(KEY);
+
+    assertThat(past.manifests(deleted()))
+        .singleElement()
+        .asString()
+        .endsWith("data:\n  a: (hidden)\nkind: Secret\nmetadata:\n  name: a\n");
+  }
+
+  /** Its line has no place to cut, and each character has two halves. */
+  @Test
+  void theTextOfALongDocumentTakesMemoryAndComesInParts() throws Exception {
+    store.put(KEY, configMap("😀".repeat(600_000)));
+    store.delete(KEY);
+    Semaphore memory = PastManifests.memory();
+    int allKib = memory.availablePermits();
+    PastManifests manifests = new PastManifests(past, deleted(), _ -> true, memory);
+    String document = read(manifests).getFirst();
+    int objectsKib = allKib - memory.availablePermits();
+
+    ManifestFile file = manifests.file();
+    ByteString sent = ByteString.copyFromUtf8(file.nextPart());
+    assertThat(allKib - memory.availablePermits()).isGreaterThan(objectsKib + 2000);
+    while (!file.isComplete()) {
+      ByteString part = ByteString.copyFromUtf8(file.nextPart());
+      assertThat(part.size()).isLessThan(1 << 20);
+      sent = sent.concat(part);
+    }
+    manifests.close();
+
+    assertThat(sent.toStringUtf8().equals(document)).isTrue();
+    assertThat(memory.availablePermits()).isEqualTo(allKib);
+  }
+
+  @Test
   void aCommentCountsObjectsInCbor() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("cbor")).open(true)) {
       Batches batches = new Batches(log.head());
