@@ -1,6 +1,7 @@
 package dev.rowan.grpc;
 
 import dev.rowan.grpc.Negotiator.GrpcConnection;
+import dev.rowan.tls.RecentReasons;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -8,6 +9,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
 import java.util.List;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +23,7 @@ import org.slf4j.LoggerFactory;
 final class ProtocolDetection extends Detection {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetection.class);
   private static final Throttle WARNINGS = new Throttle(Duration.ofSeconds(1));
+  private static final RecentReasons REASONS = new RecentReasons();
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
   /**
@@ -88,10 +91,12 @@ final class ProtocolDetection extends Detection {
   /** The usual cause is a failed TLS handshake. */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    if (WARNINGS.passes()) {
+    String reason = String.valueOf(cause.getMessage());
+    boolean isNew = cause.getCause() instanceof SSLHandshakeException && REASONS.isNew(reason);
+    if (WARNINGS.passes() || isNew) {
       LOG.atWarn()
           .addKeyValue("client", ctx.channel().remoteAddress())
-          .addKeyValue("error", String.valueOf(cause.getMessage()))
+          .addKeyValue("error", reason)
           .log("rejected a connection");
     }
     close(ctx);

@@ -68,8 +68,6 @@ final class TlsDetection extends Detection {
         .addListener(done -> {
           if (done.isSuccess()) {
             tls.established(handler.engine().getSession());
-          } else {
-            tls.failed(String.valueOf(ctx.channel().remoteAddress()), done.cause());
           }
         });
     ctx.pipeline().addAfter(ctx.name(), null, setup.protocol(grpc, true));

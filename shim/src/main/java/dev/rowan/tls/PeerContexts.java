@@ -17,17 +17,22 @@ import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The TLS contexts of connections between members. Each new connection uses the current files
  * ({@link FromFiles}); members open few. Safe for any thread.
  */
 public final class PeerContexts implements PeerTls {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerContexts.class);
+
   private final PeerTlsConfig config;
   private final Set<String> memberHosts = ConcurrentHashMap.newKeySet();
-  private final FailedHandshakes failures = new FailedHandshakes();
+  private final RecentReasons reasons = new RecentReasons();
   private final FromFiles<PeerTls> contexts;
 
   private PeerContexts(PeerTlsConfig config) throws StartException {
@@ -62,7 +67,13 @@ public final class PeerContexts implements PeerTls {
 
   @Override
   public void failed(String host, Throwable cause) {
-    failures.log(host, cause);
+    String reason = String.valueOf(cause.getMessage());
+    if (cause instanceof SSLHandshakeException && reasons.isNew(reason)) {
+      LOG.atWarn()
+          .addKeyValue("host", host)
+          .addKeyValue("error", reason)
+          .log("a TLS handshake with a member failed");
+    }
   }
 
   /** A member must be the host that was dialled, or fit the address that it comes from. */

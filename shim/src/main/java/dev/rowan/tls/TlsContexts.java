@@ -23,7 +23,6 @@ public final class TlsContexts implements AutoCloseable {
   private final TlsConfig config;
   private final FromFiles<TlsFiles.Contexts> contexts;
   private final ThreadPoolExecutor executor;
-  private final FailedHandshakes failures = new FailedHandshakes();
 
   private TlsContexts(TlsConfig config, FromFiles<TlsFiles.Contexts> contexts) {
     this.config = config;
@@ -76,11 +75,6 @@ public final class TlsContexts implements AutoCloseable {
     if (config.clients().required()) {
       session.invalidate();
     }
-  }
-
-  /** Logs why a handshake failed. */
-  public void failed(String remote, Throwable cause) {
-    failures.log(remote, cause);
   }
 
   /** The threads for {@link #current} and for the tasks of handshakes. */

@@ -182,6 +182,11 @@ final class Chains {
         () -> ca().permitting(true, "dirName:O=x"),
         leaf().subject("O=x"),
         OUT);
+    Issued all = trust(ca().permitting(true, "DNS:").selfSigned());
+    rows.add(new Row<>("permits the empty name", leaf().also("DNS:a.example").by(all), IN, OUT));
+    Issued noNames = trust(ca().excluding("DNS:").selfSigned());
+    row("excludes the empty name", leaf().also("DNS:a.example").by(noNames), OUT);
+    row("excludes the empty name, only an address", leaf().by(noNames), IN);
     Issued odd = trust(ca().permitting(false, "URI:my_domain").selfSigned());
     rows.add(new Row<>("URI constraint with an underscore", leaf().by(odd), IN, OUT));
   }

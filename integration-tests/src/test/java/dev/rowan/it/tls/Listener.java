@@ -1,6 +1,5 @@
 package dev.rowan.it.tls;
 
-import dev.rowan.it.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,7 +24,7 @@ final class Listener implements AutoCloseable {
   private volatile @Nullable Offer offer;
 
   Listener() throws IOException {
-    socket = new ServerSocket(Ports.free(), 50, InetAddress.ofLiteral("127.0.0.1"));
+    socket = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
     Thread.ofPlatform().daemon().start(this::accept);
   }
 

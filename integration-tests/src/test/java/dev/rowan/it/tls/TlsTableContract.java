@@ -114,6 +114,9 @@ abstract class TlsTableContract {
     for (Row<String> row : Names.sent()) {
       onBothPorts("server_name", row, usual, row.input());
     }
+    var old = new Row<>("TLS 1.2 with session tickets, by OpenSSL", "-tls1_2", IN);
+    note("protocol", old, "client port", CLIENT, openssl(clientPort, old.input()));
+    note("protocol", old, "member calls", CALLER, openssl(peerPort, old.input()));
     for (Row<Draft> row : Names.callers()) {
       note(
           "address",
@@ -160,7 +163,7 @@ abstract class TlsTableContract {
       others.append(",c" + listeners.size() + "=" + listeners.getLast().url("127.0.0.1"));
     }
     // A member that gave up a slow handshake would seem to reject the certificate.
-    start(others.toString(), "--election-timeout=10000");
+    ServerProcess server = start(others.toString(), "--election-timeout=10000");
     for (int i = 0; i < named.size(); i++) {
       note("host", named.get(i), "member dials", DIALLED, verdicts.get(i).get());
     }
@@ -173,6 +176,9 @@ abstract class TlsTableContract {
       for (int i = 0; i < rows.size(); i++) {
         note("chain", rows.get(i), "member dials", DIALLED, verdicts.get(i).get());
       }
+    }
+    if (rowan) {
+      assertThat(server.log()).contains("is not valid for etcd_1");
     }
     Issued member = leaf().names("DNS:elsewhere.example").by(CHAINS.root);
     var row = new Row<>("for a member's host, from another address", member, OUT, IN);
@@ -295,6 +301,15 @@ abstract class TlsTableContract {
           ? IN
           : OUT;
     }
+  }
+
+  /** "In" if OpenSSL completes a handshake. It is stricter than Java's client. */
+  private String openssl(int port, String flag) throws IOException {
+    String line = "openssl s_client -connect \"$0\" -cert \"$1\" \"$2\" </dev/null";
+    String pair = leaf().by(CHAINS.root).write(folder).toString();
+    return run(List.of("sh", "-c", line, "127.0.0.1:" + port, pair, flag)).awaitExit() == 0
+        ? IN
+        : OUT;
   }
 
   private static SSLSocket socket(SSLContext context, int port) throws IOException {

@@ -39,7 +39,8 @@ final class PeerHandshakes {
           if (done.isSuccess()) {
             // A resumed session would skip the check of a certificate that has expired since.
             handler.engine().getSession().invalidate();
-          } else {
+          } else if (channel.isActive()) {
+            // Without a connection there was no handshake.
             tls.failed(handler.engine().getPeerHost(), done.cause());
           }
         });
