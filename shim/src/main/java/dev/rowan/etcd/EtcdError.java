@@ -100,12 +100,14 @@ public enum EtcdError {
   /** Rowan's own: databases limit the length of indexed values, etcd doesn't. */
   NAME_TOO_LONG(
       Code.INVALID_ARGUMENT, "rowan: the name of a user or role is longer than 2500 bytes"),
-  /** Rowan's own: the database can't store a value of the request. */
+  /** Rowan's own: an answer of the gateway doesn't fit into memory. */
   JSON_TOO_LARGE(
       Code.RESOURCE_EXHAUSTED,
       "rowan: the answer is too large for JSON: ask for less, or use gRPC"),
+  /** Rowan's own: etcd serves the pages of every origin. */
   OTHER_ORIGIN(
       Code.PERMISSION_DENIED, "rowan: the page's origin is neither this server's nor in --cors"),
+  /** Rowan's own: the database can't store a value of the request. */
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),
