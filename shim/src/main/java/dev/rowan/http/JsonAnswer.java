@@ -57,9 +57,11 @@ final class JsonAnswer {
             text.write(bytes, offset, length);
           }
         };
-    try (Writer writer =
-        new BufferedWriter(new OutputStreamWriter(counted, StandardCharsets.UTF_8))) {
+    // Not closed after a refusal, because closing would write again.
+    Writer writer = new BufferedWriter(new OutputStreamWriter(counted, StandardCharsets.UTF_8));
+    try {
       Json.print(message, writer);
+      writer.flush();
     } catch (IOException e) {
       throw new IllegalStateException("memory does not fail to be written", e);
     }
