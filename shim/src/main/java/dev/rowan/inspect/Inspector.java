@@ -22,7 +22,7 @@ public final class Inspector {
    *
    * @param out receives the output in parts
    * @param redirected whether the output goes to a file or a program. A single value then keeps its
-   *     control characters
+   *     line endings
    * @param notes receives what a user has to know of manifests, also if these go to another program
    * @throws SnapshotException if the store can't be read, or nothing is found; the message says why
    */

@@ -58,18 +58,18 @@ interface RowPrinter {
   final class Documents implements RowPrinter {
     private final Consumer<String> out;
     private final boolean named;
-    private final boolean exact;
+    private final boolean crlf;
     private boolean begun;
 
     /**
      * Prepares the output.
      *
-     * @param exact whether values keep their control characters
+     * @param crlf whether lines of values may end with CR LF
      */
-    Documents(Consumer<String> out, boolean named, boolean exact) {
+    Documents(Consumer<String> out, boolean named, boolean crlf) {
       this.out = out;
       this.named = named;
-      this.exact = exact;
+      this.crlf = crlf;
     }
 
     @Override
@@ -87,7 +87,7 @@ interface RowPrinter {
                     time(row),
                     row.getDeleted() ? ", deleted" : ""));
       }
-      String text = exact ? row.getText() : VisibleText.lines(row.getText());
+      String text = crlf ? VisibleText.file(row.getText()) : VisibleText.lines(row.getText());
       out.accept(text.endsWith("\n") ? text : text + "\n");
     }
   }

@@ -3,6 +3,8 @@ package dev.rowan.inspect;
 import dev.rowan.kubernetes.ControlCharacters;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Text of the store for a terminal, which would obey its control characters, and for comments,
@@ -25,6 +27,13 @@ final class VisibleText {
   static String lines(String text) {
     return ControlCharacters.replace(
         text, c -> c == '\n' || c == '\t' ? Character.toString(c) : escape(c));
+  }
+
+  /** As {@link #lines}, but lines may end with CR LF, which overwrites nothing on a terminal. */
+  static String file(String text) {
+    return Stream.of(text.split("\r\n", -1))
+        .map(VisibleText::lines)
+        .collect(Collectors.joining("\r\n"));
   }
 
   private static String escape(int character) {

@@ -58,6 +58,17 @@ class RowPrinterTest {
   }
 
   @Test
+  void aRedirectedTextKeepsItsLineEndingsAndNoOtherControlCharacter() {
+    HistoryRow row = row("a", 2, "one\r\ntwo\rfake\u202e\r\n");
+    new RowPrinter.Documents(lines::add, false, true).print(row);
+    new RowPrinter.Documents(lines::add, false, false).print(row);
+
+    assertThat(lines)
+        .containsExactly(
+            "one\r\ntwo\\u{d}fake\\u{202e}\r\n", "one\\u{d}\ntwo\\u{d}fake\\u{202e}\\u{d}\n");
+  }
+
+  @Test
   void timesAreThoseOfTheStore() {
     RowPrinter table = RowPrinter.Table.of(lines::add);
     HistoryRow row = row("a", 2, "text");
