@@ -20,6 +20,12 @@ public final class TlsContexts implements AutoCloseable {
   /** The threads end after so many seconds without a handshake. */
   private static final int IDLE_SECONDS = 60;
 
+  /**
+   * A busy server shares few processors equally among its threads. With only one thread for each
+   * processor, a crowd of new clients would wait twice as long for its handshakes.
+   */
+  private static final int THREADS_MIN = 8;
+
   private final TlsConfig config;
   private final FromFiles<TlsFiles.Contexts> contexts;
   private final ThreadPoolExecutor executor;
@@ -27,7 +33,7 @@ public final class TlsContexts implements AutoCloseable {
   private TlsContexts(TlsConfig config, FromFiles<TlsFiles.Contexts> contexts) {
     this.config = config;
     this.contexts = contexts;
-    int threads = Runtime.getRuntime().availableProcessors();
+    int threads = Math.max(THREADS_MIN, Runtime.getRuntime().availableProcessors());
     // The queue is bounded: a connection has at most one task, and connections are limited.
     executor =
         new ThreadPoolExecutor(
