@@ -120,7 +120,10 @@ class ProtocolsTest {
       port.port().stop(Duration.ofSeconds(30), () -> {});
 
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(15));
-      assertThat(socket.getInputStream().readAllBytes()).isNotNull();
+      // The stream ends after the rest of the one answer. An open connection would time out.
+      socket.setSoTimeout((int) LONG.toMillis());
+      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+          .isEqualTo("TTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n");
     }
   }
 

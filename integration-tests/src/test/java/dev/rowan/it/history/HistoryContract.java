@@ -26,6 +26,7 @@ public abstract class HistoryContract {
   private static final int STEPS = Integer.getInteger("rowan.steps", 200);
 
   private @Nullable Pair shared;
+  private int compared;
 
   /** Starts the server under test, empty. */
   protected abstract Server startSubject();
@@ -44,6 +45,9 @@ public abstract class HistoryContract {
       shared.close();
       shared = null;
     }
+    assertThat(compared)
+        .as("histories that etcd survived")
+        .isGreaterThan(SEED == null ? HISTORIES / 2 : 0);
   }
 
   /** A pair that has differed is replaced: the next history must start with equal sides. */
@@ -53,6 +57,7 @@ public abstract class HistoryContract {
     try (History history = new History(seed, pair)) {
       String difference = history.difference(STEPS).orElse("");
       Assumptions.assumeFalse(pair.etcdFailed(), "etcd ended itself: nothing to compare with");
+      compared++;
       assertThat(difference).as("-Drowan.seed=" + seed).isEmpty();
       pair.align();
       shared = pair;

@@ -136,7 +136,7 @@ final class HostileIT {
         byte[] bytes = new byte[200];
         random.nextBytes(bytes);
         raw.raw(bytes);
-        raw.readToEnd();
+        assertThat(raw.readToEnd()).doesNotContain(RawHttp2.HEADERS, RawHttp2.DATA);
       }
     }
   }
@@ -187,7 +187,7 @@ final class HostileIT {
   }
 
   @Test
-  void messagesThatClaimToBeHuge() throws IOException {
+  void messagesThatClaimToBeHuge() throws Exception {
     byte[] huge = new byte[1000];
     ByteBuffer.wrap(huge).put((byte) 0).putInt(-1);
     try (var raw = new RawHttp2(server.port())) {
@@ -196,9 +196,14 @@ final class HostileIT {
         raw.data(2 * i + 1, huge);
       }
       raw.flush();
-      while (raw.read().type() != RawHttp2.HEADERS) {
+      RawHttp2.Frame answer = raw.read();
+      while (answer.type() != RawHttp2.HEADERS) {
         // Settings and windows come first.
+        answer = raw.read();
       }
+      assertThat(RawHttp2.decoded(answer).get("grpc-message"))
+          .asString()
+          .contains("larger than max");
     }
   }
 
@@ -213,7 +218,7 @@ final class HostileIT {
         raw.frame(RawHttp2.CONTINUATION, 0, 1, field);
       }
       raw.flush();
-      raw.readToEnd();
+      assertThat(raw.readToEnd()).doesNotContain(RawHttp2.DATA);
     } catch (SocketException cut) {
       // While it still sent.
     }

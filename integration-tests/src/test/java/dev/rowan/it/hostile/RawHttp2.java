@@ -1,5 +1,10 @@
 package dev.rowan.it.hostile;
 
+import com.google.protobuf.ByteString;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Headers;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -12,6 +17,8 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * A connection that speaks HTTP/2 as badly as it is told: it sends frames byte by byte, and reads
@@ -40,7 +47,7 @@ final class RawHttp2 implements AutoCloseable {
   private long window = 65_535;
 
   /** A frame that came. */
-  record Frame(int type, int flags, int stream) {}
+  record Frame(int type, int flags, int stream, ByteString payload) {}
 
   RawHttp2(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
@@ -128,19 +135,26 @@ final class RawHttp2 implements AutoCloseable {
     if (type == WINDOW_UPDATE && stream == 0) {
       window += ByteBuffer.wrap(payload).getInt();
     }
-    return new Frame(type, flags, stream);
+    return new Frame(type, flags, stream, ByteString.copyFrom(payload));
   }
 
-  /** Reads to the end, which the server makes. */
-  void readToEnd() {
+  /** Decodes the first headers of a connection. Later ones depend on them. */
+  static Http2Headers decoded(Frame headers) throws Http2Exception {
+    return new DefaultHttp2HeadersDecoder()
+        .decodeHeaders(headers.stream, Unpooled.wrappedBuffer(headers.payload.toByteArray()));
+  }
+
+  /** Reads until the server ends the connection. Returns the types of the frames that came. */
+  Set<Integer> readToEnd() {
+    Set<Integer> types = new HashSet<>();
     try {
       while (true) {
-        var _ = read();
+        types.add(read().type());
       }
     } catch (SocketTimeoutException e) {
       throw new AssertionError("the server does not end the connection", e);
     } catch (IOException ended) {
-      // As expected.
+      return types;
     }
   }
 
