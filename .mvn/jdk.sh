@@ -19,6 +19,7 @@ path_java_home() {
 
 find_jdk() {
   for jdk in "${JAVA_HOME:-}" "$(path_java_home)" /usr/lib/jvm/* \
+    "$(/usr/libexec/java_home -v "$rowan_java_min+" 2>/dev/null)" \
     "${HOME:-}"/.sdkman/candidates/java/* "${HOME:-}"/.jdks/*; do
     if [ -n "$jdk" ] && is_new_jdk "$jdk"; then
       JAVA_HOME=$jdk
