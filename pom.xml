@@ -21,7 +21,6 @@
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
-    <module>packaging</module>
     <module>integration-tests</module>
   </modules>
 
@@ -74,6 +73,17 @@
     <error-prone.version>2.50.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
+    <!-- Unit tests that need MariaDB, root, Go or a failover. -->
+    <unit.tests.full>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/packaging/*Test</unit.tests.full>
+    <!-- Integration tests that need only a JDK and Maven Central. -->
+    <integration.tests.quick>**/SqliteConformanceIT,**/PostgresConformanceIT,**/QuorumConformanceIT,**/SqliteHttpConformanceIT,**/SqliteCrashIT,**/SqliteLinearizabilityIT</integration.tests.quick>
+    <!-- The tests of a plain verify. The profiles choose others. -->
+    <unit.tests>**/*Test</unit.tests>
+    <unit.tests.excluded>${unit.tests.full}</unit.tests.excluded>
+    <integration.tests>${integration.tests.quick}</integration.tests>
+    <integration.tests.excluded>none</integration.tests.excluded>
+    <rowan.full>false</rowan.full>
+
     <!-- With less inlining, the optimising compiler takes a third of the time. -->
     <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</test.jvm.flags>
   </properties>
@@ -373,6 +383,12 @@
           <configuration>
             <!-- Many tests wait for a timeout or a disk. -->
             <forkCount>2</forkCount>
+            <includes>
+              <include>${unit.tests}</include>
+            </includes>
+            <excludes>
+              <exclude>${unit.tests.excluded}</exclude>
+            </excludes>
             <systemPropertyVariables>
               <!-- Alone, the placeholder would be empty: Maven replaces it before surefire can. -->
               <rowan.fork>0${surefire.forkNumber}</rowan.fork>
@@ -386,6 +402,15 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <includes>
+              <include>${integration.tests}</include>
+            </includes>
+            <excludes>
+              <exclude>${integration.tests.excluded}</exclude>
+            </excludes>
+            <systemPropertyVariables>
+              <rowan.full>${rowan.full}</rowan.full>
+            </systemPropertyVariables>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -507,4 +532,39 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Adds the packages and all other tests. A missing program then fails its test. -->
+      <id>full</id>
+      <modules>
+        <module>packaging</module>
+      </modules>
+      <properties>
+        <unit.tests.excluded>none</unit.tests.excluded>
+        <integration.tests>**/*IT</integration.tests>
+        <rowan.full>true</rowan.full>
+      </properties>
+    </profile>
+    <profile>
+      <!-- With full: leaves out the tests of a plain verify, which CI has run by then. -->
+      <id>rest</id>
+      <properties>
+        <unit.tests>${unit.tests.full}</unit.tests>
+        <integration.tests.excluded>${integration.tests.quick}</integration.tests.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A build that skips the tests is made for its packages. -->
+      <id>packages</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <modules>
+        <module>packaging</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

@@ -234,7 +234,7 @@
             </goals>
             <configuration>
               <target>
-                <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${project.build.directory}/dist/rowan.jar" overwrite="true"></copy>
+                <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${project.build.directory}/dist/rowan.jar"></copy>
                 <copy todir="${project.build.directory}/dist" overwrite="true">
                   <fileset dir="${project.basedir}/src/main/launcher"></fileset>
                 </copy>

@@ -77,11 +77,15 @@ class DocsTest {
 
   @Test
   void readmesTestCommandIsTheOneOfCi() throws IOException {
-    String ci = Files.readAllLines(Sources.ROOT.resolve(".ci/run")).getLast();
+    List<String> ci =
+        Files.readAllLines(Sources.ROOT.resolve(".ci/run")).stream()
+            .filter(line -> line.startsWith("./mvnw"))
+            .toList();
 
     assertThat(Documents.lines(Documents.README))
         .filteredOn(line -> line.startsWith("./mvnw"))
-        .containsExactly(ci.replaceFirst("^exec ", ""));
+        .containsExactly(ci.getFirst());
+    assertThat(ci).containsExactly(ci.getFirst(), ci.getFirst() + " -Pfull,rest");
   }
 
   @Test

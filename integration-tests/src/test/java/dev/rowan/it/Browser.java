@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * A Chromium without a window, driven by WebDriver: it clicks and types as a user does. Elements
@@ -83,11 +83,12 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  /** Opens a window. Where no Chromium can be had, the calling test is skipped. */
+  /** Opens a window. Ends the calling test if there is no Chromium. */
   public static Browser open() {
-    Assumptions.assumeFalse(
-        Programs.FOUND.driver.isEmpty(),
-        "Chromium is not installed, and apt-get download does not give it; see the output");
+    if (Programs.FOUND.driver.isEmpty()) {
+      throw Required.missing(
+          "Chromium is not installed, and apt-get download does not give it; see the output");
+    }
     return new Browser(Programs.FOUND);
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.it;
 
+import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +15,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Programs from the packages of this machine's distribution, for which nothing is installed: the
@@ -45,12 +45,12 @@ public record DebianPackages(Path root) {
         : unpacked(name).command(installed);
   }
 
-  /** Unpacks a package, installed or not. Where it can't be had, the calling test is skipped. */
+  /** Unpacks a package, installed or not. Ends the calling test if it can't be downloaded. */
   public static DebianPackages unpacked(String name) {
     try {
       return unpacked(name, List.of(name), name);
     } catch (IOException e) {
-      return Assumptions.abort("apt-get download does not give " + name + ": " + e.getMessage());
+      throw Required.missing("apt-get download does not give " + name + ": " + e.getMessage());
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.it;
 
+import dev.rowan.dialects.Required;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,7 +15,6 @@ import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Builds the programs of the Go modules, each once, and again only if a module is newer. Safe for
@@ -26,10 +26,7 @@ public final class GoBinaries {
 
   private GoBinaries() {}
 
-  /**
-   * The path of a built program. Without Go the calling test is skipped, except where {@code
-   * CI=true} says that everything must run.
-   */
+  /** The path of a built program. Ends the calling test if there is no Go. */
   public static synchronized Path path(GoProgram program) {
     Path binary = BINARIES.resolve(program.file);
     try {
@@ -74,11 +71,9 @@ public final class GoBinaries {
     boolean found =
         Stream.of(path.split(File.pathSeparator, -1))
             .anyMatch(folder -> Files.isExecutable(Path.of(folder, "go")));
-    String problem = "Go is not on the PATH, which builds " + program.file;
-    if (!found && "true".equals(System.getenv("CI"))) {
-      throw new IllegalStateException(problem);
+    if (!found) {
+      throw Required.missing("Go is not on the PATH, which builds " + program.file);
     }
-    Assumptions.assumeTrue(found, problem);
   }
 
   /** Go would do all of it twice if two JVMs had it build the same at once: one waits. */

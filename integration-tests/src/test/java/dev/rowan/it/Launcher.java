@@ -11,7 +11,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Rowan's launcher script, as users start Rowan by it. In the repository it would build, below the
@@ -74,8 +73,9 @@ public final class Launcher {
     static final Path SCRIPT = make();
 
     private static Path make() {
-      Assumptions.assumeTrue(
-          Files.exists(DIST.resolve("rowan.jar")), "the server is not packaged: " + DIST);
+      if (!Files.exists(DIST.resolve("rowan.jar"))) {
+        throw new IllegalStateException("the server is not packaged: " + DIST);
+      }
       try {
         Files.createDirectories(FOLDERS);
         try (FileChannel channel =

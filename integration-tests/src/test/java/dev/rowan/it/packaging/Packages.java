@@ -1,5 +1,6 @@
 package dev.rowan.it.packaging;
 
+import dev.rowan.dialects.Required;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /** The packages that the build made, and programs that look at them. */
 final class Packages {
@@ -63,11 +63,9 @@ final class Packages {
         throw new IllegalStateException(e);
       }
     }
-    String problem = "not packaged: " + FOLDER + "/*" + end;
-    if (found.size() != 1 && "true".equals(System.getenv("CI"))) {
-      throw new IllegalStateException(problem);
+    if (found.size() != 1) {
+      throw Required.missing("not packaged: " + FOLDER + "/*" + end);
     }
-    Assumptions.assumeTrue(found.size() == 1, problem);
     return found.getFirst();
   }
 
