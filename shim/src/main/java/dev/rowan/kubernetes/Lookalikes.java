@@ -25,7 +25,7 @@ public final class Lookalikes {
   private static final Pattern KIND =
       Pattern.compile("kind(?:[\\s\"':]++Secret\\b|[Ff]Secret|[Xx]\\x06Secret)");
 
-  /** The version likewise. Custom resources of the kind Secret have a group before it. */
+  /** The version, in each format. Custom resources of the kind Secret have a group before it. */
   private static final Pattern VERSION =
       Pattern.compile("apiVersion(?:[\\s\"':]++v1\\b|[Bb]v1|[Xx]\\x02v1)");
 

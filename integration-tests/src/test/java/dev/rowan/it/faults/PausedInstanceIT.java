@@ -165,7 +165,7 @@ final class PausedInstanceIT {
       assertThat(timeToLive(onPaused, 8)).isPositive();
       assertGoesOn(watch, compactRevision);
     }
-    assertThat(paused.process().log()).contains("reading all anew");
+    assertThat(paused.process().log()).contains("reloading the store");
   }
 
   private static WatchCreateRequest.Builder watcher(String key, long from, long id) {
