@@ -4,6 +4,9 @@ import org.w3c.dom.NodeList;
 
 /** Prints the skipped tests of JUnit's XML reports with their reasons, and then the totals. */
 void main(String[] reports) throws Exception {
+  // Reports hold the tests' output, with more escaped characters than Java allows by default.
+  System.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
+  System.setProperty("jdk.xml.totalEntitySizeLimit", "0");
   int tests = 0;
   int skipped = 0;
   for (String report : reports) {
