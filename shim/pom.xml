@@ -139,10 +139,9 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>dev.rowan</groupId>
-      <artifactId>rowan-raft</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
+      <!-- For tests that run other tests in a JVM of their own. -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -3,6 +3,7 @@ package dev.rowan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Exec;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -12,13 +13,11 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class MainTest {
-  private static final int EXIT_SECONDS_MAX = 60;
 
   /** A start needs this library when the store's threads run already. */
   private static final String LATE_LIBRARY = "grpc-inprocess";
@@ -27,28 +26,20 @@ final class MainTest {
 
   @Test
   void anErrorDuringTheStartEndsTheProcess() throws Exception {
-    Path log = folder.resolve("log");
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                classPathWithout(LATE_LIBRARY),
-                Main.class.getName(),
-                "--data-dir=" + folder.resolve("data"),
-                "--listen-client-urls=http://127.0.0.1:0")
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      assertThat(process.waitFor(EXIT_SECONDS_MAX, TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).isEqualTo(1);
-      assertThat(log).content().contains("\"level\":\"fatal\"", "NoClassDefFoundError");
-    } finally {
-      process.destroyForcibly();
-    }
+    Exec server =
+        Exec.run(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            classPathWithout(LATE_LIBRARY),
+            Main.class.getName(),
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:0");
+
+    assertThat(server.status()).isEqualTo(1);
+    assertThat(server.output()).contains("\"level\":\"fatal\"", "NoClassDefFoundError");
   }
 
   /** Half of a manifest must not pass for the whole. */

@@ -11,6 +11,7 @@ import dev.rowan.config.ServerConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.grpc.CallTracers;
 import dev.rowan.grpc.LocalChannel;
+import dev.rowan.harness.Ports;
 import dev.rowan.metrics.Metrics;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
@@ -20,7 +21,6 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.quorum.Quorum;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.QuorumLog;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.RaftConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -178,7 +178,7 @@ class QuorumStoreTest {
   @BeforeEach
   void start() {
     for (int i = 0; i < 3; i++) {
-      ports.add(FreeAddresses.next().getPort());
+      ports.add(Ports.free());
     }
     members.addAll(open(1, 2, 3));
   }

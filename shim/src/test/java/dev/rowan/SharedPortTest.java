@@ -8,8 +8,8 @@ import dev.rowan.config.Invocation;
 import dev.rowan.config.ServerConfig;
 import dev.rowan.config.UsageException;
 import dev.rowan.etcd.StartException;
+import dev.rowan.harness.Ports;
 import dev.rowan.http.RawConnection;
-import dev.rowan.raft.FreeAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -61,7 +61,7 @@ final class SharedPortTest {
   }
 
   private static int freePort() {
-    return FreeAddresses.next().getPort();
+    return Ports.free();
   }
 
   private static ServerConfig config(String instance, int clients, int monitors)

@@ -2,7 +2,6 @@ package dev.rowan.dialects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -112,20 +111,5 @@ public abstract class KineTableContract {
     assertThatThrownBy(() -> endpoint().openExisting()).isInstanceOf(LogException.class);
 
     assertThatThrownBy(() -> execute("SELECT * FROM store")).isInstanceOf(SQLException.class);
-  }
-
-  @Test
-  void aStoreIsFilledOnceItWasWrittenTo() throws Exception {
-    assumeThat(endpoint()).isInstanceOf(Endpoint.Server.class);
-    Endpoint.Server server = (Endpoint.Server) endpoint();
-    assertThat(server.isFilled()).isFalse();
-
-    try (RevisionLog log = server.open(false)) {
-      assertThat(server.isFilled()).isFalse();
-      Batches batches = new Batches(log.head());
-      log.append(batches.next(batches.put("k", "v")));
-    }
-
-    assertThat(server.isFilled()).isTrue();
   }
 }

@@ -1,5 +1,7 @@
 package dev.rowan.it;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,7 @@
 package dev.rowan.it;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

@@ -1,5 +1,6 @@
 package dev.rowan.it;
 
+import dev.rowan.harness.Ports;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

@@ -1,5 +1,9 @@
 package dev.rowan.it;
 
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +45,7 @@ public final class Rowan {
 
   /** A server over a new PostgreSQL database; returns when it serves. */
   public static Server overPostgres(String... flags) {
-    return over(Postgres.newDatabase(), flags);
+    return over(PostgresServer.shared().newDatabase(), flags);
   }
 
   /** A server over a new MariaDB database; returns when it serves. */

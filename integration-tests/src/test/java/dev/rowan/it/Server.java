@@ -2,6 +2,8 @@ package dev.rowan.it;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Folders;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
@@ -24,9 +26,6 @@ import java.util.stream.Stream;
 public record Server(String name, ServerProcess process, int port, Path folder, List<Server> others)
     implements AutoCloseable {
   private static final Duration ELECTED_MAX = Duration.ofSeconds(60);
-
-  private static final Path SERVERS =
-      Path.of(System.getProperty("rowan.servers", "target/servers")).toAbsolutePath();
 
   /** A server that is alone, or whose others are closed by whoever started them. */
   public Server(String name, ServerProcess process, int port, Path folder) {
@@ -61,12 +60,7 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
 
   /** A new empty folder for a server's data and log. */
   public static Path newFolder(String name) {
-    try {
-      Files.createDirectories(SERVERS);
-      return Files.createTempDirectory(SERVERS, name + "-");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Folders.kept(name);
   }
 
   /** A new client of it. */

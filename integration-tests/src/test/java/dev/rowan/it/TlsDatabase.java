@@ -1,5 +1,8 @@
 package dev.rowan.it;
 
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
@@ -33,7 +36,9 @@ public record TlsDatabase(
     Path key = Authority.writeSec1(folder, "user", user);
     return switch (product) {
       case POSTGRES -> {
-        var server = PostgresServer.startWithTls(root, pair.getFirst(), pair.getLast());
+        var server =
+            PostgresServer.startWithTls(
+                root, pair.getFirst(), pair.getLast(), "127.0.0.1,127.0.0.2");
         server.execute("CREATE USER shown CREATEDB");
         String endpoint = "postgres://shown@127.0.0.1:" + server.port() + "/shown";
         yield new TlsDatabase(server, endpoint, root, certificate, key);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -164,8 +165,8 @@ class CallTest {
         new RaftConfig.Timing(
             Duration.ofSeconds(10), Duration.ofSeconds(60), Duration.ofSeconds(60));
     try (Cluster cluster = new Cluster(folder).timing(slow)) {
-      cluster.name(1, FreeAddresses.next());
-      cluster.name(2, FreeAddresses.next());
+      cluster.name(1, Ports.freeAddress());
+      cluster.name(2, Ports.freeAddress());
       cluster.open(1, RaftConfig.Start.NEW);
       await()
           .atMost(Cluster.PATIENCE)
@@ -186,11 +187,11 @@ class CallTest {
     try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 2; id++) {
-        cluster.name(id, FreeAddresses.next());
+        cluster.name(id, Ports.freeAddress());
       }
       InetSocketAddress at =
           new InetSocketAddress(InetAddress.getLoopbackAddress(), mute.getLocalPort());
-      cluster.name(3, FreeAddresses.next(), at);
+      cluster.name(3, Ports.freeAddress(), at);
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.open(2, RaftConfig.Start.NEW);
       cluster.awaitLeader();
@@ -203,12 +204,12 @@ class CallTest {
 
   @Test
   void aCutLeavesWhatWasSentUnknownAndWhatComesAfterItUnsent() throws Exception {
-    InetSocketAddress listen = FreeAddresses.next();
+    InetSocketAddress listen = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
         Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, FreeAddresses.next());
+      cluster.name(1, Ports.freeAddress());
       cluster.name(2, listen, way.address());
-      cluster.name(3, FreeAddresses.next());
+      cluster.name(3, Ports.freeAddress());
       for (long id = 1; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.NEW);
       }

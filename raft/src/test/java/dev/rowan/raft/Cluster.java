@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.member.RaftMembers;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -70,7 +71,7 @@ public final class Cluster implements AutoCloseable {
 
   public Cluster begin(int count) throws Exception {
     for (long id = 1; id <= count; id++) {
-      name(id, FreeAddresses.next());
+      name(id, Ports.freeAddress());
     }
     for (long id = 1; id <= count; id++) {
       open(id, RaftConfig.Start.NEW);
@@ -121,7 +122,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public RaftConfig config(long id, RaftConfig.Start start) {
-    InetSocketAddress listen = listens.computeIfAbsent(id, unknown -> FreeAddresses.next());
+    InetSocketAddress listen = listens.computeIfAbsent(id, unknown -> Ports.freeAddress());
     List<Peer> peers = start == RaftConfig.Start.JOIN ? List.of() : first;
     return new RaftConfig(ID, id, folder(id), listen, peers, start, timing, limits, tls);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -29,7 +30,7 @@ class CrashTest {
   void whatWasAcknowledgedIsThereAfterAllMembersWereKilled() throws Exception {
     int[] ports = new int[3];
     for (int i = 0; i < ports.length; i++) {
-      ports[i] = FreeAddresses.next().getPort();
+      ports[i] = Ports.free();
     }
     Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
     for (int round = 0; round < ROUNDS; round++) {

@@ -2,6 +2,7 @@ package dev.rowan.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,13 +19,13 @@ class FirstElectionTest {
   /** The second member cannot reach the first one, so only the first can be elected. */
   @Test
   void aMajorityThatRunsElectsWithoutWaitingForATimeout() throws Exception {
-    InetSocketAddress listen = FreeAddresses.next();
+    InetSocketAddress listen = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
         Cluster cluster = new Cluster(folder).timing(LONG_ELECTIONS)) {
       way.cut(2);
       cluster.name(1, listen, way.address());
-      cluster.name(2, FreeAddresses.next());
-      cluster.name(3, FreeAddresses.next());
+      cluster.name(2, Ports.freeAddress());
+      cluster.name(3, Ports.freeAddress());
 
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.open(2, RaftConfig.Start.NEW);

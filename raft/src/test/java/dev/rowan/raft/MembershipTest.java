@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
 import java.net.InetAddress;
@@ -53,7 +54,7 @@ class MembershipTest {
   void aMemberThatIsNotThereIsNotAdded() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       assertThatThrownBy(
-              () -> Cluster.get(cluster.member(1).addVoter(2, Cluster.text(FreeAddresses.next()))))
+              () -> Cluster.get(cluster.member(1).addVoter(2, Cluster.text(Ports.freeAddress()))))
           .cause()
           .isInstanceOf(RaftException.ChangeRefused.class)
           .hasMessageContaining("is unreachable");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.raftpb.AppendReply;
 import dev.rowan.proto.raftpb.AppendRequest;
 import dev.rowan.proto.raftpb.ElectReply;
@@ -75,7 +76,7 @@ class OlderVersionTest {
   @Test
   void aFolderThatItWroteIsContinued() throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, FreeAddresses.next());
+      cluster.name(1, Ports.freeAddress());
       unpack(cluster.folder(1));
 
       cluster.open(1, RaftConfig.Start.NEW);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +29,7 @@ class PartitionTest {
   void name() throws Exception {
     cluster = new Cluster(folder);
     for (long id = 1; id <= 3; id++) {
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       TcpProxy way = new TcpProxy(listen);
       ways.put(id, way);
       cluster.name(id, listen, way.address());

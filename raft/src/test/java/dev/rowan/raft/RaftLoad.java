@@ -1,6 +1,7 @@
 package dev.rowan.raft;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -112,7 +113,7 @@ final class RaftLoad {
     List<InetSocketAddress> addresses = new ArrayList<>();
     List<Peer> peers = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      addresses.add(FreeAddresses.next());
+      addresses.add(Ports.freeAddress());
       peers.add(new Peer(i + 1L, Cluster.text(addresses.get(i)), Peer.Role.VOTER));
     }
     List<RaftMember> members = new ArrayList<>();

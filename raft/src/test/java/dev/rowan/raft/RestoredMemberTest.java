@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +22,7 @@ class RestoredMemberTest {
   void membersWithoutDataWaitForAMajorityThatHasIt() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS)) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, FreeAddresses.next());
+        cluster.name(id, Ports.freeAddress());
       }
       restore(cluster, 1);
       cluster.open(1, RaftConfig.Start.NEW);

@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +32,7 @@ class SlowDiskTest {
     // A call to a member whose disk is held doesn't time out by itself.
     cluster = new Cluster(folder).timing(Cluster.PATIENT);
     for (long id = 1; id <= 3; id++) {
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       TcpProxy way = new TcpProxy(listen);
       ways.put(id, way);
       cluster.name(id, listen, way.address());

@@ -2,6 +2,7 @@ package dev.rowan.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ class SlowNetworkTest {
   void open() throws Exception {
     cluster = new Cluster(folder);
     for (long id = 1; id <= 3; id++) {
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       TcpProxy way = new TcpProxy(listen);
       way.slow(BYTES_PER_SECOND);
       ways.add(way);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.tls.Authority;
 import dev.rowan.tls.TlsConfig;
 import dev.rowan.tls.TlsContexts;
@@ -76,7 +76,7 @@ class TlsPortTest {
 
   @Test
   void oneAddressMayServeWithAndWithoutTls() throws Exception {
-    int free = FreeAddresses.next().getPort();
+    int free = Ports.free();
     URI plain = URI.create("http://127.0.0.1:" + free);
     URI secure = URI.create("https://127.0.0.1:" + free);
     try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));

@@ -3,6 +3,7 @@ package dev.rowan.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.Exec;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
@@ -13,6 +14,8 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class UnixSocketTest {
@@ -29,7 +32,7 @@ class UnixSocketTest {
 
   @Test
   void aNamedPipeStays() throws Exception {
-    assertThat(new ProcessBuilder("mkfifo", path().toString()).start().waitFor()).isZero();
+    Exec.output("mkfifo", path().toString());
 
     assertThatThrownBy(() -> UnixSocket.makeWay(address())).hasMessageContaining("is no socket");
     UnixSocket.remove(address());
@@ -39,6 +42,7 @@ class UnixSocketTest {
 
   /** It accepts no connection, although its process runs. */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "the test's socket needs Netty's epoll")
   void aDatagramSocketStays() throws Exception {
     Epoll.ensureAvailability();
     Socket theirs = Socket.newSocketDomainDgram();

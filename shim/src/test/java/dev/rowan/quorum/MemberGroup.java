@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.commit.ReadGate;
 import dev.rowan.etcd.Identity;
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.quorum.forward.PeerExchange;
 import dev.rowan.quorum.members.LeaderTracker;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.quorum.members.QuorumMembers;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -106,7 +106,7 @@ public final class MemberGroup implements AutoCloseable {
 
   private MemberGroup begin(int members) throws Exception {
     for (long id = 1; id <= members; id++) {
-      listens.put(id, FreeAddresses.next());
+      listens.put(id, Ports.freeAddress());
       first.add(Member.newBuilder().setId(id).setName("m" + id).addPeerUrls(url(id)).build());
     }
     for (long id = 1; id <= members; id++) {
@@ -129,7 +129,7 @@ public final class MemberGroup implements AutoCloseable {
 
   /** A peer URL at which nobody listens. */
   public static String nowhere() {
-    return place(FreeAddresses.next());
+    return place(Ports.freeAddress());
   }
 
   /** Where a member that isn't there yet is going to be. */

@@ -1,8 +1,8 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.quorum.forward.CommandRelay;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
@@ -37,8 +37,7 @@ public final class Orderless implements RaftStateMachine {
   /** Those with these ids, on loopback. */
   public static List<Peer> peers(long... ids) {
     return LongStream.of(ids)
-        .mapToObj(
-            id -> new Peer(id, "127.0.0.1:" + FreeAddresses.next().getPort(), Peer.Role.VOTER))
+        .mapToObj(id -> new Peer(id, "127.0.0.1:" + Ports.free(), Peer.Role.VOTER))
         .toList();
   }
 

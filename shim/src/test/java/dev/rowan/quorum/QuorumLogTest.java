@@ -11,9 +11,9 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
+import dev.rowan.harness.Ports;
 import dev.rowan.quorum.forward.CommandRelay;
 import dev.rowan.quorum.members.Membership;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A quorum of one member. */
 final class QuorumLogTest extends RevisionLogContract {
   private static final long CLUSTER = 0x77;
-  private static final int PORT = FreeAddresses.next().getPort();
+  private static final int PORT = Ports.free();
 
   @TempDir Path folder;
   private final CommandRelay relay = new CommandRelay(1, () -> ByteString.EMPTY);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MysqlEndpointTest {
   @BeforeAll
   static void create() throws SQLException {
-    assumeTrue(Server.isOwn());
+    assumeTrue(Server.isOwn(), "the given server may lack TLS or a local socket");
     Server.execute("", "CREATE USER dsn@localhost IDENTIFIED BY 's3cret'");
     Server.execute("", "GRANT ALL ON *.* TO dsn@localhost");
   }

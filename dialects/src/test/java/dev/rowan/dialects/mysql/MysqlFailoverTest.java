@@ -8,6 +8,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.harness.MariaDbServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -26,13 +27,13 @@ final class MysqlFailoverTest {
   /** Time after which Kubernetes' controllers lose their leadership. */
   private static final Duration BACK_MAX = Duration.ofSeconds(10);
 
-  private static MariaDb first;
-  private static MariaDb second;
+  private static MariaDbServer first;
+  private static MariaDbServer second;
 
   @BeforeAll
-  static void start() throws SQLException {
-    first = MariaDb.start("--server-id=1", "--log-bin=binlog", "--skip-ssl");
-    second = MariaDb.start("--server-id=2", "--log-bin=binlog", "--skip-ssl");
+  static void start() {
+    first = MariaDbServer.start("--server-id=1", "--log-bin=binlog", "--skip-ssl");
+    second = MariaDbServer.start("--server-id=2", "--log-bin=binlog", "--skip-ssl");
     replicate(first, second);
   }
 
@@ -42,30 +43,22 @@ final class MysqlFailoverTest {
     second.close();
   }
 
-  private static void replicate(MariaDb from, MariaDb to) throws SQLException {
-    execute(
-        to,
+  private static void replicate(MariaDbServer from, MariaDbServer to) {
+    to.execute(
         "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT="
             + from.port()
             + ", MASTER_SSL=0, MASTER_SSL_VERIFY_SERVER_CERT=0, MASTER_USE_GTID=slave_pos");
-    execute(to, "START SLAVE");
-    execute(to, "SET GLOBAL read_only=1");
+    to.execute("START SLAVE");
+    to.execute("SET GLOBAL read_only=1");
   }
 
-  private static void execute(MariaDb server, String sql) throws SQLException {
-    try (Connection connection = connect(server);
-        Statement statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
-  private static Connection connect(MariaDb server) throws SQLException {
+  private static Connection connect(MariaDbServer server) throws SQLException {
     return DriverManager.getConnection(
         "jdbc:mariadb://127.0.0.1:" + server.port() + "/?user=root&sslMode=disable");
   }
 
   /** Returns the newest position in a server's copy of the log. */
-  private static long position(MariaDb server, String database) throws SQLException {
+  private static long position(MariaDbServer server, String database) throws SQLException {
     try (Connection connection = connect(server);
         Statement statement = connection.createStatement();
         ResultSet result =
@@ -75,13 +68,13 @@ final class MysqlFailoverTest {
     }
   }
 
-  private static void awaitPosition(MariaDb server, String database, long position) {
+  private static void awaitPosition(MariaDbServer server, String database, long position) {
     await().ignoreExceptions().until(() -> position(server, database) == position);
   }
 
-  private static RevisionLog open(String database, MariaDb... hosts) throws LogException {
+  private static RevisionLog open(String database, MariaDbServer... hosts) throws LogException {
     StringBuilder all = new StringBuilder();
-    for (MariaDb host : hosts) {
+    for (MariaDbServer host : hosts) {
       all.append(all.isEmpty() ? "" : ",").append("127.0.0.1:").append(host.port());
     }
     return Server.open(all.toString(), database, Server.login("root", ""));
@@ -105,16 +98,16 @@ final class MysqlFailoverTest {
       log.append(batches.next(batches.put("a", "1")));
       awaitPosition(second, database, batches.head().position());
 
-      execute(first, "SET GLOBAL read_only=1");
-      execute(second, "SET GLOBAL read_only=0");
+      first.execute("SET GLOBAL read_only=1");
+      second.execute("SET GLOBAL read_only=0");
       try {
         appendWithin(BACK_MAX, log, batches.next(batches.put("b", "1")));
 
         assertThat(position(second, database)).isEqualTo(batches.head().position());
         assertThat(position(first, database)).isLessThan(batches.head().position());
       } finally {
-        execute(second, "SET GLOBAL read_only=1");
-        execute(first, "SET GLOBAL read_only=0");
+        second.execute("SET GLOBAL read_only=1");
+        first.execute("SET GLOBAL read_only=0");
       }
     }
   }
@@ -141,26 +134,26 @@ final class MysqlFailoverTest {
     try (RevisionLog log = open(database, first, second)) {
       Batches batches = new Batches(log.head());
       awaitPosition(second, database, 1);
-      execute(second, "STOP SLAVE SQL_THREAD");
+      second.execute("STOP SLAVE SQL_THREAD");
       log.append(batches.next(batches.put("a", "1")));
       log.append(batches.next(batches.put("b", "1")));
 
-      execute(first, "SET GLOBAL read_only=1");
-      execute(second, "SET GLOBAL read_only=0");
+      first.execute("SET GLOBAL read_only=1");
+      second.execute("SET GLOBAL read_only=0");
       try {
         Batch next = batches.next(batches.put("c", "1"));
         for (int i = 0; i < 10; i++) {
           assertThatThrownBy(log::head).isInstanceOf(LogException.Unavailable.class);
           assertThatThrownBy(() -> log.append(next)).isInstanceOf(LogException.Unavailable.class);
         }
-        execute(second, "START SLAVE SQL_THREAD");
+        second.execute("START SLAVE SQL_THREAD");
         awaitPosition(second, database, next.expectedPosition());
 
         appendWithin(BACK_MAX, log, next);
         assertThat(log.head()).isEqualTo(batches.head());
       } finally {
-        execute(second, "SET GLOBAL read_only=1");
-        execute(first, "SET GLOBAL read_only=0");
+        second.execute("SET GLOBAL read_only=1");
+        first.execute("SET GLOBAL read_only=0");
       }
     }
   }
@@ -170,13 +163,13 @@ final class MysqlFailoverTest {
     try (RevisionLog log = open("frozen", first)) {
       Batches batches = new Batches(log.head());
       Batch batch = batches.next(batches.put("a", "1"));
-      first.freeze(true);
+      first.hang();
       try {
         long began = System.nanoTime();
         assertThatThrownBy(() -> log.append(batch)).isInstanceOf(LogException.class);
         assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(BACK_MAX);
       } finally {
-        first.freeze(false);
+        first.goOn();
       }
       await()
           .ignoreExceptionsInstanceOf(LogException.class)

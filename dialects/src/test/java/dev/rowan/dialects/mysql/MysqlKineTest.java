@@ -2,16 +2,16 @@ package dev.rowan.dialects.mysql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.dialects.KineTableContract;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.server.ServerKineContract;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class MysqlKineTest extends KineTableContract {
+final class MysqlKineTest extends ServerKineContract {
   private final String database = Server.newDatabase();
 
   @BeforeEach
@@ -33,7 +33,7 @@ final class MysqlKineTest extends KineTableContract {
   }
 
   @Override
-  protected Endpoint endpoint() {
+  protected Endpoint.Server endpoint() {
     return new Endpoint.Mysql(Server.host(), database, Server.login());
   }
 

@@ -26,7 +26,9 @@ final class MysqlOwnershipTest extends OwnershipContract {
 
   @Test
   void nameInOtherLettersIsAnotherTable() throws Exception {
-    Assumptions.assumeTrue(Server.number("SELECT @@lower_case_table_names") == 0);
+    Assumptions.assumeTrue(
+        Server.number("SELECT @@lower_case_table_names") == 0,
+        "the given server ignores the case of names");
     execute(
         "CREATE TABLE History (x int); INSERT INTO History VALUES (1); CREATE TABLE LOG (x int)");
 

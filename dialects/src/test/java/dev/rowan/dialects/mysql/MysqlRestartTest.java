@@ -9,21 +9,19 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.ServerLogContract;
+import dev.rowan.harness.MariaDbServer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Tests that need a server with settings of its own. */
 final class MysqlRestartTest {
-  /** Otherwise the server creates an RSA certificate at each start, which takes up to 20 s. */
-  private static final String NO_TLS = "--skip-ssl";
-
-  private static RevisionLog open(MariaDb server) throws LogException {
+  private static RevisionLog open(MariaDbServer server) throws LogException {
     return Server.open("127.0.0.1:" + server.port(), "rowan", Server.login("root", ""));
   }
 
   @Test
   void killedServerIsUnavailableAndServesAgain() throws Exception {
-    try (MariaDb server = MariaDb.start(NO_TLS);
+    try (MariaDbServer server = MariaDbServer.start();
         RevisionLog log = open(server)) {
       Batches batches = new Batches(log.head());
       log.append(batches.next(batches.put("a", "1")));
@@ -46,7 +44,7 @@ final class MysqlRestartTest {
 
   @Test
   void serverThatTakesTooLittleAtOnceIsRefused() {
-    try (MariaDb server = MariaDb.start(NO_TLS, "--max-allowed-packet=1M")) {
+    try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=1M")) {
       assertThatThrownBy(() -> open(server))
           .isInstanceOf(LogException.Unavailable.class)
           .hasMessageContaining("max_allowed_packet=1048576");
@@ -55,7 +53,7 @@ final class MysqlRestartTest {
 
   @Test
   void rowThatIsLargerThanAPacketIsRefusedAndTheNextBatchIsAppended() throws Exception {
-    try (MariaDb server = MariaDb.start(NO_TLS, "--max-allowed-packet=4M");
+    try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=4M");
         RevisionLog log = open(server)) {
       Batches batches = new Batches(log.head());
       Batch refused = batches.next(batches.put("a", "1".repeat(5 << 20)));
@@ -66,8 +64,8 @@ final class MysqlRestartTest {
 
   @Test
   void binaryLogOfStatementsIsRefused() {
-    try (MariaDb server =
-        MariaDb.start(NO_TLS, "--log-bin", "--server-id=1", "--binlog-format=STATEMENT")) {
+    try (MariaDbServer server =
+        MariaDbServer.start("--log-bin", "--server-id=1", "--binlog-format=STATEMENT")) {
       assertThatThrownBy(() -> open(server))
           .isInstanceOf(LogException.Unavailable.class)
           .hasMessageContaining("binlog_format=STATEMENT");

@@ -3,8 +3,7 @@ package dev.rowan.dialects.mysql;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import io.netty.pkitesting.CertificateBuilder;
-import io.netty.pkitesting.X509Bundle;
+import dev.rowan.harness.MariaDbServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -33,25 +32,8 @@ final class Server {
     if (GIVEN != null) {
       return (Endpoint.Mysql) Endpoint.parse(GIVEN, Path.of("."));
     }
-    MariaDb server = MariaDb.start(certificate());
-    return new Endpoint.Mysql("127.0.0.1:" + server.port(), "mysql", login("root", ""));
-  }
-
-  /** Left to itself, the server makes one of RSA, which costs it 0.1 s for each connection. */
-  private static String[] certificate() {
-    try {
-      X509Bundle pair =
-          new CertificateBuilder()
-              .ecp256()
-              .subject("CN=server")
-              .setIsCertificateAuthority(true)
-              .buildSelfSigned();
-      return new String[] {
-        "--ssl-cert=" + pair.toTempCertChainPem(), "--ssl-key=" + pair.toTempPrivateKeyPem()
-      };
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
+    String host = "127.0.0.1:" + MariaDbServer.shared().port();
+    return new Endpoint.Mysql(host, "mysql", login("root", ""));
   }
 
   /** Whether the tests started the server themselves. */

@@ -7,6 +7,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.PostgresServer;
 import java.net.SocketTimeoutException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -148,7 +149,7 @@ final class PostgresEndpointTest {
 
   @Test
   void ownerOfTheServersProcessIsChecked() throws Exception {
-    assertThat(ask(overSocket("&requirepeer=" + System.getProperty("user.name")), "SELECT 1"))
+    assertThat(ask(overSocket("&requirepeer=" + PostgresServer.systemUser()), "SELECT 1"))
         .isEqualTo("1");
     assertThatThrownBy(() -> overSocket("&requirepeer=another").open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())

@@ -9,10 +9,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Arrays;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
@@ -102,11 +99,8 @@ final class PostgresFailoverTest {
   /** A name may have addresses of several servers, or of IPv4 and IPv6. */
   @Test
   void everyAddressOfANameIsTried() throws Exception {
-    Assumptions.assumeTrue(
-        Arrays.asList(InetAddress.getAllByName("localhost")).contains(InetAddress.ofLiteral("::1")),
-        "localhost has one address");
-    try (Relay second = Relay.at("::1");
-        RevisionLog log = open("localhost:" + second.port())) {
+    try (Relay second = Relay.open();
+        RevisionLog log = open(TwoAddresses.HOST + ":" + second.port())) {
       assertThat(log.head().revision()).isEqualTo(1);
     }
   }

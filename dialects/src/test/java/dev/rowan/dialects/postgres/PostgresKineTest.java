@@ -2,16 +2,16 @@ package dev.rowan.dialects.postgres;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.dialects.KineTableContract;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.server.ServerKineContract;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class PostgresKineTest extends KineTableContract {
+final class PostgresKineTest extends ServerKineContract {
   private final String database = Server.newDatabase();
 
   @BeforeEach
@@ -32,7 +32,7 @@ final class PostgresKineTest extends KineTableContract {
   }
 
   @Override
-  protected Endpoint endpoint() {
+  protected Endpoint.Server endpoint() {
     return new Endpoint.Postgres(Server.host(), database, Server.login());
   }
 

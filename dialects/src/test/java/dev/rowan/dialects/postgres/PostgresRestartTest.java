@@ -7,30 +7,21 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.Ports;
 import dev.rowan.dialects.RevisionLog;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
-import java.io.File;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.rowan.harness.PostgresServer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Stops and starts the server of an open log. */
 final class PostgresRestartTest {
-  @TempDir Path folder;
-
   @Test
   void stoppedServerIsUnavailableAndServesAgain() throws Exception {
-    int port = Ports.free();
-    EmbeddedPostgres server = start(port);
-    try (RevisionLog log = Server.open("localhost:" + port, "rowan", Server.login())) {
+    try (PostgresServer server = PostgresServer.start();
+        RevisionLog log = Server.open("localhost:" + server.port(), "rowan", Server.login())) {
       Batches batches = new Batches(log.head());
       log.append(batches.next(batches.put("a", "1")));
       Batch waiting = batches.next(batches.put("b", "1"));
 
-      server.close();
+      server.stop();
       assertThatThrownBy(log::head)
           .isInstanceOf(LogException.Unavailable.class)
           .hasMessageNotContaining("postgres:postgres");
@@ -38,19 +29,10 @@ final class PostgresRestartTest {
       assertThatThrownBy(() -> log.append(waiting))
           .isInstanceOfAny(LogException.Unavailable.class, LogException.UnknownOutcome.class);
 
-      // The server may still be stopping.
-      await().until(() -> Files.notExists(folder.resolve("data/postmaster.pid")));
-      server = start(port);
+      server.startAgain();
       // The first attempts may get a lost connection, or none while the pool pauses.
       await().ignoreExceptions().untilAsserted(() -> log.append(waiting));
       assertThat(log.head()).isEqualTo(batches.head());
-    } finally {
-      server.close();
     }
-  }
-
-  private EmbeddedPostgres start(int port) throws IOException {
-    File data = folder.resolve("data").toFile();
-    return Server.builder(port).setDataDirectory(data).setCleanDataDirectory(false).start();
   }
 }

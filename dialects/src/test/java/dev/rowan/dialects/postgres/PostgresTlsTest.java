@@ -3,12 +3,11 @@ package dev.rowan.dialects.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.dialects.Ports;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.PostgresServer;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.RevocationServer;
 import io.netty.pkitesting.X509Bundle;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -34,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** libpq's variables at a server with TLS, whose certificate names localhost. */
 final class PostgresTlsTest {
   @TempDir static Path files;
-  private static EmbeddedPostgres server;
+  private static PostgresServer server;
 
   @BeforeAll
   static void start() throws Exception {
@@ -58,25 +57,23 @@ final class PostgresTlsTest {
       Files.copy(list, files.resolve("0123abcd.r0"));
     }
     server =
-        Server.builder(Ports.free())
-            .setServerConfig("ssl", "on")
-            .setServerConfig("ssl_ca_file", write("root.crt", root.getCertificatePEM()))
-            .setServerConfig("ssl_cert_file", write("db.crt", own.getCertificatePEM()))
-            .setServerConfig("ssl_key_file", write("db.key", own.getPrivateKeyPEM()))
-            .start();
+        PostgresServer.startWithTls(
+            write("root.crt", root.getCertificatePEM()),
+            write("db.crt", own.getCertificatePEM()),
+            write("db.key", own.getPrivateKeyPEM()),
+            "127.0.0.1");
   }
 
   @AfterAll
-  static void stop() throws IOException {
+  static void stop() {
     server.close();
   }
 
-  private static String write(String name, String text) throws IOException {
+  private static Path write(String name, String text) throws IOException {
     Path file = files.resolve(name);
     Files.createDirectories(file.getParent());
     Files.writeString(file, text);
-    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"))
-        .toString();
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
   }
 
   private static String encrypted(X509Bundle pair, String password) throws Exception {
@@ -104,7 +101,7 @@ final class PostgresTlsTest {
       String[] parts = variable.replace("@", files + "/").split("=", 2);
       env.put(parts[0], parts[1]);
     }
-    String url = "postgres://postgres@" + host + ":" + server.getPort() + "/postgres";
+    String url = "postgres://postgres@" + host + ":" + server.port() + "/postgres";
     return PostgresEndpointTest.ask(
         (Endpoint.Postgres) Endpoint.parse(url, files, Map.of(), env),
         "SELECT concat(version, client_dn) FROM pg_stat_ssl WHERE pid = pg_backend_pid()");

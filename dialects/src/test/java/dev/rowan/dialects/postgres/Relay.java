@@ -18,23 +18,19 @@ final class Relay implements AutoCloseable {
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile boolean vanished;
 
-  private Relay(InetAddress address, boolean vanished) throws IOException {
-    this.port = new ServerSocket(0, 50, address);
+  private Relay(boolean vanished) throws IOException {
+    this.port = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
     this.vanished = vanished;
     Thread.ofVirtual().start(this::accept);
   }
 
   static Relay open() throws IOException {
-    return new Relay(InetAddress.ofLiteral("127.0.0.1"), false);
+    return new Relay(false);
   }
 
   /** Accepts connections and never answers. */
   static Relay silent() throws IOException {
-    return new Relay(InetAddress.ofLiteral("127.0.0.1"), true);
-  }
-
-  static Relay at(String address) throws IOException {
-    return new Relay(InetAddress.ofLiteral(address), false);
+    return new Relay(true);
   }
 
   int port() {

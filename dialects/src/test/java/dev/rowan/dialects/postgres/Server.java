@@ -1,11 +1,9 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.Ports;
 import dev.rowan.dialects.RevisionLog;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.rowan.harness.PostgresServer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -13,35 +11,17 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A PostgreSQL server for the tests of this JVM, and databases in it. */
+/** Databases in the shared PostgreSQL server. */
 final class Server {
-  /** Allows for a slow machine. Usually a start takes a second or two. */
-  private static final Duration START_MAX = Duration.ofSeconds(90);
-
-  private static final EmbeddedPostgres SERVER = start();
   private static final AtomicInteger DATABASES = new AtomicInteger();
 
   private Server() {}
 
-  private static EmbeddedPostgres start() {
-    try {
-      return builder(Ports.free()).start();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Builds another server. */
-  static EmbeddedPostgres.Builder builder(int port) {
-    return EmbeddedPostgres.builder().setPort(port).setPGStartupWait(START_MAX);
-  }
-
   static String host() {
-    return "localhost:" + SERVER.getPort();
+    return "localhost:" + port();
   }
 
   static String newDatabase() {
@@ -74,7 +54,7 @@ final class Server {
   }
 
   static int port() {
-    return SERVER.getPort();
+    return PostgresServer.shared().port();
   }
 
   /** Ends the sessions of a database, like a failover. */

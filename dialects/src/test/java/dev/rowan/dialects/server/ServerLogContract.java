@@ -154,7 +154,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   @Test
   @Timeout(600)
   void killedConnectionsLeaveABatchWholeOrAbsent() throws Exception {
-    Assumptions.assumeTrue(killsSessions());
+    Assumptions.assumeTrue(killsSessions(), "the test kills sessions only on a server of its own");
     int rounds = 400;
     int unknown = 0;
     List<Long> acknowledged = new ArrayList<>();

@@ -12,8 +12,9 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,9 +87,9 @@ final class FileOwnerTest {
 
   /** Reading a file releases the process's locks on it. The kernel lists the locks. */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lists locks in /proc")
   void checksDoNotReleaseTheLock() throws Exception {
     Path locks = Path.of("/proc/locks");
-    Assumptions.assumeTrue(Files.isReadable(locks));
     try (RevisionLog _ = SqliteLog.open(file(), true)) {
       assertThatThrownBy(() -> SqliteLog.open(file(), true)).hasMessageContaining("is in use");
 

@@ -11,42 +11,26 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.Required;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.ScanContract;
 import dev.rowan.dialects.Scanned;
-import java.io.IOException;
+import dev.rowan.harness.DebianPackages;
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.SmallDisk;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log on a file system of 4 MB. Skipped if the test may not mount one. */
+/** A log on a file system of 4 MB. Needs root. */
 final class SqliteFullDiskTest {
-  @TempDir Path folder;
-
-  @BeforeEach
-  void mount() throws Exception {
-    boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=4m", "rowan", folder.toString()) == 0;
-    assumeTrue(mounted, "a file system can be mounted");
-  }
-
-  @AfterEach
-  void unmount() throws Exception {
-    run("umount", folder.toString());
-  }
-
-  private static int run(String... command) throws IOException, InterruptedException {
-    return new ProcessBuilder(command)
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .start()
-        .waitFor();
-  }
+  @AutoClose private final SmallDisk disk = SmallDisk.mount(4);
+  private final Path folder = disk.folder();
 
   /** The first pause may not be enough for it. */
   private void emptyWal(RevisionLog log) {
@@ -128,25 +112,36 @@ final class SqliteFullDiskTest {
     }
   }
 
-  /** Runs on Btrfs, whose quotas also bind root. Skipped without Btrfs. */
+  /** Runs on Btrfs, whose quotas also bind root. */
   @Test
   void exceededQuotaOfTheFileSystemIsAFullDisk(@TempDir Path other) throws Exception {
-    Path disk = other.resolve("disk");
-    try (RandomAccessFile file = new RandomAccessFile(disk.toFile(), "rw")) {
+    Path image = other.resolve("disk");
+    try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(128 << 20);
     }
     Path mounted = Files.createDirectory(other.resolve("mounted"));
-    assumeTrue(Files.isExecutable(Path.of("/usr/sbin/mkfs.btrfs")), "Btrfs' tools are there");
-    assumeTrue(run("mkfs.btrfs", disk.toString()) == 0, "Btrfs can be made");
-    assumeTrue(run("mount", "-o", "loop", disk.toString(), mounted.toString()) == 0, "and mounted");
+    btrfs("/sbin/mkfs.btrfs", image.toString());
+    Exec mount = Exec.run("mount", "-o", "loop", image.toString(), mounted.toString());
+    // Checked after the attempt, which loads the kernel's module.
+    assumeTrue(
+        Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "the kernel lacks Btrfs");
+    if (mount.failed()) {
+      throw Required.missing("Btrfs cannot be mounted on a loop device: " + mount.output());
+    }
     try {
-      assertThat(run("btrfs", "quota", "enable", mounted.toString())).isZero();
-      assertThat(run("btrfs", "qgroup", "limit", "8M", mounted.toString())).isZero();
+      btrfs("/bin/btrfs", "quota", "enable", mounted.toString());
+      btrfs("/bin/btrfs", "qgroup", "limit", "8M", mounted.toString());
 
       refusesWhatFindsNoRoom(mounted, 15 << 19);
     } finally {
-      run("umount", mounted.toString());
+      Exec.output("umount", mounted.toString());
     }
+  }
+
+  private static void btrfs(String program, String... arguments) {
+    List<String> command = new ArrayList<>(DebianPackages.program("btrfs-progs", program));
+    command.addAll(List.of(arguments));
+    Exec.output(new ProcessBuilder(command));
   }
 
   @Test

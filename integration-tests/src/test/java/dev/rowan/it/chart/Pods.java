@@ -2,10 +2,10 @@ package dev.rowan.it.chart;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;

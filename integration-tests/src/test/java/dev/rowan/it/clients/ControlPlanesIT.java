@@ -2,9 +2,9 @@ package dev.rowan.it.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.it.Client;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;

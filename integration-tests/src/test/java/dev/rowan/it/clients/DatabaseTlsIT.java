@@ -2,10 +2,10 @@ package dev.rowan.it.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.TlsDatabase;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.tls.Authority;

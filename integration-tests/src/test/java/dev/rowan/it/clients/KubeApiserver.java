@@ -1,10 +1,10 @@
 package dev.rowan.it.clients;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

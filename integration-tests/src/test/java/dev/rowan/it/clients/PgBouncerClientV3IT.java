@@ -1,7 +1,7 @@
 package dev.rowan.it.clients;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.PgBouncer;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.AfterEach;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 final class PgBouncerClientV3IT extends ClientV3Contract {
   private static final int POOL = 4;
 
-  private final String direct = Postgres.newDatabase();
+  private final String direct = PostgresServer.shared().newDatabase();
   private PgBouncer bouncer;
 
   @BeforeEach

@@ -1,6 +1,6 @@
 package dev.rowan.it.clients;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import java.util.ArrayList;
@@ -10,7 +10,7 @@ import java.util.List;
 final class PostgresAutoCompactionIT extends AutoCompactionContract {
   @Override
   List<Server> start(String... flags) {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     List<String> named = new ArrayList<>(List.of(flags));
     named.add("--name=other");
     return List.of(Rowan.over(database, flags), Rowan.over(database, named.toArray(String[]::new)));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
@@ -38,7 +38,7 @@ final class SharedTokensIT {
 
   @BeforeAll
   void start() {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     one = Rowan.over(database, "--name=one", "--bcrypt-cost=4");
     other = Rowan.over(database, "--name=other", "--bcrypt-cost=4");
     oneClient = one.client();

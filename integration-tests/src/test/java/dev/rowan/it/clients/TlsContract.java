@@ -3,8 +3,8 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Server;
 import dev.rowan.tls.Authority;
 import io.netty.pkitesting.X509Bundle;

@@ -1,6 +1,6 @@
 package dev.rowan.it.conformance;
 
-import dev.rowan.it.MariaDbServer;
+import dev.rowan.harness.MariaDbServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.cases.LeaseCases;

@@ -1,7 +1,7 @@
 package dev.rowan.it.conformance;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.PgBouncer;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.AfterAll;
@@ -17,7 +17,7 @@ final class PgBouncerConformanceIT extends ConformanceContract {
 
   @BeforeAll
   static void startBouncer() {
-    bouncer = PgBouncer.before(Postgres.newDatabase(), POOL);
+    bouncer = PgBouncer.before(PostgresServer.shared().newDatabase(), POOL);
   }
 
   @AfterAll
@@ -27,6 +27,6 @@ final class PgBouncerConformanceIT extends ConformanceContract {
 
   @Override
   protected Server startSubject(String... flags) {
-    return Rowan.over(bouncer.endpoint(Postgres.newDatabase()), flags);
+    return Rowan.over(bouncer.endpoint(PostgresServer.shared().newDatabase()), flags);
   }
 }

@@ -1,6 +1,6 @@
 package dev.rowan.it.conformance;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
@@ -8,6 +8,6 @@ import dev.rowan.it.Server;
 final class PostgresConformanceIT extends ConformanceContract {
   @Override
   protected Server startSubject(String... flags) {
-    return Rowan.over(Postgres.newDatabase(), flags);
+    return Rowan.over(PostgresServer.shared().newDatabase(), flags);
   }
 }

@@ -3,13 +3,13 @@ package dev.rowan.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
-import dev.rowan.it.MariaDbServer;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
@@ -35,7 +35,7 @@ class DeletedNamespaceIT {
 
   @Test
   void itsManifestsAreReadOverPostgres() {
-    comesBack(Postgres.newDatabase());
+    comesBack(PostgresServer.shared().newDatabase());
   }
 
   @Test

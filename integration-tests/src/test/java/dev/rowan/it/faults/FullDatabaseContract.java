@@ -2,8 +2,9 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.SmallDisk;
 import dev.rowan.it.Client;
-import dev.rowan.it.DatabaseServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;

@@ -1,7 +1,7 @@
 package dev.rowan.it.faults;
 
-import dev.rowan.it.DatabaseServer;
-import dev.rowan.it.MariaDbServer;
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.MariaDbServer;
 
 /** Rowan over MariaDB. */
 final class MariaDbFaultsIT extends DatabaseFaultsContract {

@@ -1,6 +1,6 @@
 package dev.rowan.it.faults;
 
-import dev.rowan.it.MariaDbServer;
+import dev.rowan.harness.MariaDbServer;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
@@ -46,7 +46,7 @@ final class PausedInstanceIT {
 
   @BeforeEach
   void start() {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     paused = Rowan.over(database, "--name=paused");
     busy = Rowan.over(database, "--name=busy");
     onPaused = paused.client();

@@ -2,9 +2,9 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
 import dev.rowan.it.PgBouncer;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -40,7 +40,7 @@ final class PgBouncerIT {
 
   @BeforeEach
   void start() {
-    direct = Postgres.newDatabase();
+    direct = PostgresServer.shared().newDatabase();
     bouncer = PgBouncer.before(direct, POOL);
     scene = Scene.open(Rowan.over(bouncer.endpoint(direct)));
     second =

@@ -3,9 +3,9 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
 import dev.rowan.it.PgBouncer;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -28,12 +28,12 @@ final class PgBouncerStartIT {
 
   private static PgBouncer bouncer;
 
-  private final String direct = Postgres.newDatabase();
+  private final String direct = PostgresServer.shared().newDatabase();
   private String endpoint;
 
   @BeforeAll
   static void startBouncer() {
-    bouncer = PgBouncer.before(Postgres.newDatabase(), POOL);
+    bouncer = PgBouncer.before(PostgresServer.shared().newDatabase(), POOL);
   }
 
   @AfterAll
@@ -59,7 +59,7 @@ final class PgBouncerStartIT {
 
       assertThat(other.kv().range(Requests.get("k").build()).getKvsList()).hasSize(1);
     }
-    try (Connection connection = Postgres.connect(direct);
+    try (Connection connection = PostgresServer.connect(direct);
         Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery("SELECT count(*) FROM two.log")) {
       assertThat(rows.next()).isTrue();
@@ -70,7 +70,7 @@ final class PgBouncerStartIT {
   /** A pg_dump leaves the pooler's connections with an empty search path. */
   @Test
   void kinesDataIsFoundWhateverTheSearchPathOfAConnectionIs() throws SQLException {
-    try (Connection connection = Postgres.connect(direct);
+    try (Connection connection = PostgresServer.connect(direct);
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, deleted INTEGER)");
       statement.execute("INSERT INTO kine (deleted) VALUES (0)");

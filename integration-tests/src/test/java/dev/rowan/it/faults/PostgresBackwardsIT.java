@@ -1,7 +1,7 @@
 package dev.rowan.it.faults;
 
-import dev.rowan.it.DatabaseServer;
-import dev.rowan.it.PostgresServer;
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.PostgresServer;
 
 /** An older PostgreSQL under Rowan. */
 final class PostgresBackwardsIT extends BackwardsContract {

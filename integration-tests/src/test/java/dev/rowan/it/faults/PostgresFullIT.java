@@ -1,7 +1,8 @@
 package dev.rowan.it.faults;
 
-import dev.rowan.it.DatabaseServer;
-import dev.rowan.it.PostgresServer;
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.SmallDisk;
 import dev.rowan.it.Rowan;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.rowan.it.faults;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -16,12 +16,12 @@ final class PostgresLongPauseIT extends LongPauseContract {
 
   @Override
   String newDatabase() {
-    return Postgres.newDatabase();
+    return PostgresServer.shared().newDatabase();
   }
 
   @Override
   boolean holdsSomething(String endpoint) {
-    try (Connection connection = Postgres.connect(endpoint);
+    try (Connection connection = PostgresServer.connect(endpoint);
         Statement statement = connection.createStatement()) {
       String before = turn(statement);
       statement.execute("SELECT pg_sleep(0.2)");

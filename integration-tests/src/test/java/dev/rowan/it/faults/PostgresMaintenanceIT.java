@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -35,7 +35,7 @@ final class PostgresMaintenanceIT {
 
   @BeforeEach
   void start() {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     first = Rowan.over(database, "--name=first");
     second = Rowan.over(database, "--name=second");
     one = first.client();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.DefragmentRequest;
@@ -31,11 +31,11 @@ final class PostgresSignalsIT extends SignalsContract {
   /** CFG-4. The lock makes the VACUUM take as long as one of a large table. */
   @Test
   void termEndsItSoonWhileTheDatabaseVacuums() throws SQLException {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     try (Server server = Rowan.over(database);
         Client client = server.client();
-        Connection holder = Postgres.connect(database);
-        Connection observer = Postgres.connect(database);
+        Connection holder = PostgresServer.connect(database);
+        Connection observer = PostgresServer.connect(database);
         Pulse pulse = new Pulse()) {
       holder.setAutoCommit(false);
       holder.createStatement().execute("LOCK TABLE log IN SHARE UPDATE EXCLUSIVE MODE");

@@ -3,9 +3,10 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.SmallDisk;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.it.quorum.QuorumGroup;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;

@@ -3,9 +3,9 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -27,7 +27,7 @@ final class SharedPortIT {
 
   @Test
   void eachGetsConnectionsAndOneServesOnAfterTheOtherEnded() {
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     int metrics = Ports.free();
     try (Server first = Rowan.over(database, flags("first", metrics));
         Server second = Rowan.beside(first, database, flags("second", metrics))) {

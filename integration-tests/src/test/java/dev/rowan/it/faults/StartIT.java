@@ -2,9 +2,9 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
-import dev.rowan.it.MariaDbServer;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
@@ -43,7 +43,7 @@ class LargeAnswersIT {
   void noRequestEndsTheServer(String database) throws Exception {
     String endpoint =
         switch (database) {
-          case "PostgreSQL" -> Postgres.newDatabase();
+          case "PostgreSQL" -> PostgresServer.shared().newDatabase();
           case "MariaDB" -> MariaDbServer.shared().newDatabase();
           default -> Rowan.newFile();
         };

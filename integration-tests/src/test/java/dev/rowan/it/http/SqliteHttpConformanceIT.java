@@ -1,6 +1,6 @@
 package dev.rowan.it.http;
 
-import dev.rowan.it.Ports;
+import dev.rowan.harness.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 

@@ -1,13 +1,13 @@
 package dev.rowan.it.instances;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 final class PostgresInstancesIT extends InstancesContract {
   @Override
   String newDatabase() {
-    return Postgres.newDatabase();
+    return PostgresServer.shared().newDatabase();
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.DatabaseServer;
+import dev.rowan.harness.DatabaseServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.linearizability.Proxy.Way;

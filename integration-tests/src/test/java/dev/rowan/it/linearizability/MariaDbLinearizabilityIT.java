@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.MariaDbServer;
+import dev.rowan.harness.MariaDbServer;
 
 /** Rowan over MariaDB. */
 final class MariaDbLinearizabilityIT extends LinearizabilityContract {

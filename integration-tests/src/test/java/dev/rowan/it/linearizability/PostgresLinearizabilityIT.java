@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.PostgresServer;
+import dev.rowan.harness.PostgresServer;
 
 /** Rowan over PostgreSQL. */
 final class PostgresLinearizabilityIT extends LinearizabilityContract {

@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.Ports;
+import dev.rowan.harness.Ports;
 import dev.rowan.it.linearizability.Flow.Mode;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package dev.rowan.it.linearizability;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.StatusResponse;

@@ -3,8 +3,8 @@ package dev.rowan.it.linearizability;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.conformance.Requests;

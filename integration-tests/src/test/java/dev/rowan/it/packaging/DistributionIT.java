@@ -3,10 +3,10 @@ package dev.rowan.it.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.NotifySocket;
-import dev.rowan.it.DebianPackages;
-import dev.rowan.it.Ports;
+import dev.rowan.harness.DebianPackages;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

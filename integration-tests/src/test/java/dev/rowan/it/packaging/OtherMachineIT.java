@@ -2,9 +2,9 @@ package dev.rowan.it.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.Ports;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

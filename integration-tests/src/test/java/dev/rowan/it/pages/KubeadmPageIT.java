@@ -2,13 +2,13 @@ package dev.rowan.it.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.clients.Program;
 import dev.rowan.tls.Authority;
 import java.nio.file.Files;

@@ -2,10 +2,10 @@ package dev.rowan.it.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.io.UncheckedIOException;

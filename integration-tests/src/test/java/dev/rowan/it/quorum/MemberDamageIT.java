@@ -2,7 +2,7 @@ package dev.rowan.it.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.ServerProcess;
+import dev.rowan.harness.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

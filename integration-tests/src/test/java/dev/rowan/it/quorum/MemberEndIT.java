@@ -3,8 +3,8 @@ package dev.rowan.it.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.SteadyLeader;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.StatusResponse;

@@ -2,9 +2,9 @@ package dev.rowan.it.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
 import dev.rowan.proto.etcdserverpb.MemberAddResponse;

@@ -2,11 +2,11 @@ package dev.rowan.it.quorum;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;

@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.TextFormat;
+import dev.rowan.harness.Ports;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Ports;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;

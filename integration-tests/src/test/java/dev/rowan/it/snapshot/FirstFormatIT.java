@@ -3,13 +3,13 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.MariaDbServer;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.clients.Program;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,8 +58,8 @@ final class FirstFormatIT {
 
   @Test
   void aPostgresDatabaseOpensWhole() throws Exception {
-    String endpoint = Postgres.newDatabase();
-    try (Connection connection = Postgres.connect(endpoint)) {
+    String endpoint = PostgresServer.shared().newDatabase();
+    try (Connection connection = PostgresServer.connect(endpoint)) {
       load("postgres.sql", connection);
     }
     assertOpens(endpoint);

@@ -1,6 +1,6 @@
 package dev.rowan.it.snapshot;
 
-import dev.rowan.it.MariaDbServer;
+import dev.rowan.harness.MariaDbServer;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Rowan over MariaDB; takes minutes, so only where it is asked for. */

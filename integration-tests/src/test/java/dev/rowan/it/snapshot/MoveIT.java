@@ -2,14 +2,14 @@ package dev.rowan.it.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
@@ -49,7 +49,7 @@ final class MoveIT {
   @Test
   void aStoreGoesAroundWhole() throws Exception {
     String file = newFile();
-    String database = Postgres.newDatabase();
+    String database = PostgresServer.shared().newDatabase();
     Path exported = Server.newFolder("exported").resolve("snapshot.db");
     Picture before;
     long compactRevision;
@@ -209,8 +209,8 @@ final class MoveIT {
 
   @Test
   void kinesTableMoves() throws Exception {
-    String database = Postgres.newDatabase();
-    try (Connection connection = Postgres.connect(database);
+    String database = PostgresServer.shared().newDatabase();
+    try (Connection connection = PostgresServer.connect(database);
         Statement statement = connection.createStatement()) {
       statement.execute(
           "CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, name TEXT COLLATE \"C\", created INTEGER,"

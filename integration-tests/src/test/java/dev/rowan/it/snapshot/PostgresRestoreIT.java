@@ -1,6 +1,6 @@
 package dev.rowan.it.snapshot;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -10,12 +10,12 @@ import java.sql.Statement;
 final class PostgresRestoreIT extends RestoreContract {
   @Override
   String newStore() {
-    return Postgres.newDatabase();
+    return PostgresServer.shared().newDatabase();
   }
 
   @Override
   long bytes(String endpoint) throws SQLException {
-    try (Connection connection = Postgres.connect(endpoint);
+    try (Connection connection = PostgresServer.connect(endpoint);
         Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery("SELECT pg_database_size(current_database())")) {
       result.next();

@@ -1,11 +1,11 @@
 package dev.rowan.it.snapshot;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 
 /** Rowan over PostgreSQL. */
 final class PostgresSnapshotIT extends SnapshotContract {
   @Override
   String newStore() {
-    return Postgres.newDatabase();
+    return PostgresServer.shared().newDatabase();
   }
 }

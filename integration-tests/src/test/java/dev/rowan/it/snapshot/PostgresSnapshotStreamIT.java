@@ -1,13 +1,13 @@
 package dev.rowan.it.snapshot;
 
-import dev.rowan.it.Postgres;
+import dev.rowan.harness.PostgresServer;
 import java.nio.file.Path;
 
 /** Rowan over PostgreSQL. */
 final class PostgresSnapshotStreamIT extends SnapshotStreamContract {
   @Override
   String newStore() {
-    return Postgres.newDatabase();
+    return PostgresServer.shared().newDatabase();
   }
 
   @Override

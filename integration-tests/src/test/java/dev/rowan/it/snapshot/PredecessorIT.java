@@ -3,15 +3,15 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.MariaDbServer;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.conformance.Requests;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -192,7 +192,7 @@ final class PredecessorIT {
     String endpoint =
         switch (product) {
           // kine uses the lower case of the name.
-          case POSTGRES -> Postgres.newDatabase().replace("/rowan_", "/ROWAN_");
+          case POSTGRES -> PostgresServer.shared().newDatabase().replace("/rowan_", "/ROWAN_");
           case MARIADB -> MariaDbServer.shared().newDatabase();
         };
     String columns =
@@ -235,7 +235,7 @@ final class PredecessorIT {
   private static Connection connect(String endpoint) throws SQLException {
     return endpoint.startsWith("mysql:")
         ? MariaDbServer.connect(endpoint)
-        : Postgres.connect(endpoint.toLowerCase(Locale.ROOT));
+        : PostgresServer.connect(endpoint.toLowerCase(Locale.ROOT));
   }
 
   @Test
@@ -285,8 +285,8 @@ final class PredecessorIT {
   /** Somebody goes back to kine for a while, and then starts Rowan again. */
   @Test
   void anOldCopyOfKinesDataIsNotServed() throws Exception {
-    String database = Postgres.newDatabase();
-    makeKine(Postgres.connect(database), POSTGRES_COLUMNS);
+    String database = PostgresServer.shared().newDatabase();
+    makeKine(PostgresServer.connect(database), POSTGRES_COLUMNS);
     inPlaceOfKine(database).close();
     execute(database, "INSERT INTO kine (name, created, deleted) VALUES ('/registry/b', 1, 0)");
 
@@ -308,10 +308,10 @@ final class PredecessorIT {
   /** kine's user may have a single database, which is kine's default. */
   @Test
   void aUrlWithoutADatabaseMeansKines() throws Exception {
-    String server = Postgres.newDatabase().replaceFirst("[^/]*$", "");
+    String server = PostgresServer.shared().newDatabase().replaceFirst("[^/]*$", "");
     String kines = server.replace("postgres@", "kine@");
     execute(server + "postgres", "CREATE ROLE kine LOGIN", "CREATE DATABASE kubernetes OWNER kine");
-    Connection database = Postgres.connect(server + "kubernetes");
+    Connection database = PostgresServer.connect(server + "kubernetes");
     try (Statement statement = database.createStatement()) {
       statement.execute("SET SESSION AUTHORIZATION kine");
       makeKine(database, POSTGRES_COLUMNS);
@@ -344,7 +344,7 @@ final class PredecessorIT {
   }
 
   private static void execute(String endpoint, String... statements) throws SQLException {
-    try (Connection connection = Postgres.connect(endpoint);
+    try (Connection connection = PostgresServer.connect(endpoint);
         Statement statement = connection.createStatement()) {
       for (String sql : statements) {
         statement.execute(sql);

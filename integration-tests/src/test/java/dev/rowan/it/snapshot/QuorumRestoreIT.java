@@ -3,11 +3,11 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.it.quorum.QuorumGroup;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;

@@ -2,11 +2,11 @@ package dev.rowan.it.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.Ports;
-import dev.rowan.it.PostgresServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.rowan.it.tls;
 
+import dev.rowan.dialects.Required;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Proves what the table expects. */
@@ -15,8 +15,9 @@ final class EtcdTlsTableIT extends TlsTableContract {
 
   @BeforeEach
   void namesCanBeGiven() {
-    Assumptions.assumeTrue(
-        run(named("true")).awaitExit() == 0, "this user cannot give a process its own /etc/hosts");
+    if (run(named("true")).awaitExit() != 0) {
+      throw Required.missing("this user cannot give a process its own /etc/hosts with unshare -rm");
+    }
   }
 
   /** Go has no setting for its hosts file, so the process gets a mount namespace of its own. */

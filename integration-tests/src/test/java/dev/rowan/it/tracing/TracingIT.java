@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Ports;
-import dev.rowan.it.Postgres;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
@@ -130,7 +130,8 @@ final class TracingIT {
 
   @Test
   void stagesOfAReadOverASharedDatabaseAreBelowItsCall() {
-    Collector collector = collect(to -> Rowan.over(Postgres.newDatabase(), flags(to)));
+    Collector collector =
+        collect(to -> Rowan.over(PostgresServer.shared().newDatabase(), flags(to)));
 
     assertThat(below(collector, RANGE))
         .extracting(Span::getName)

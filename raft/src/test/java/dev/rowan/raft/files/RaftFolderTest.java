@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.Asked;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Folders;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.Ledger;
 import dev.rowan.raft.LogPosition;
@@ -206,7 +206,7 @@ class RaftFolderTest {
   void aStateThatTheFirstMembersBeginWithIsGivenToWhoJoins() throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, FreeAddresses.next());
+        cluster.name(id, Ports.freeAddress());
         Files.createDirectories(cluster.folder(id));
         Ledger.seed(cluster.folder(id).resolve("ledger"), "seed");
       }

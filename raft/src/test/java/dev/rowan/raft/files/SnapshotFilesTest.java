@@ -3,8 +3,8 @@ package dev.rowan.raft.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.Cluster;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.Ledger;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
@@ -30,7 +30,7 @@ class SnapshotFilesTest {
   void open() {
     ledger = new Ledger(folder.resolve("ledger"));
     Cluster cluster = new Cluster(folder);
-    cluster.name(1, FreeAddresses.next());
+    cluster.name(1, Ports.freeAddress());
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     RaftMeasures measures = new RaftMeasures();
     PeerLinks links = new PeerLinks(config, 1 << 20, threads, measures);

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Discovered;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -33,7 +33,7 @@ class DiscoveryTest {
   void aMemberSaysWhoItIsBeforeThereIsALeader() throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, FreeAddresses.next());
+        cluster.name(id, Ports.freeAddress());
       }
       RaftMember alone = cluster.open(2, RaftConfig.Start.NEW);
 
@@ -47,7 +47,7 @@ class DiscoveryTest {
 
   @Test
   void aMemberThatIsCutOffIsAskedOverTheSameWayOnceItIsJoined() throws Exception {
-    InetSocketAddress listen = FreeAddresses.next();
+    InetSocketAddress listen = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
         Cluster cluster = new Cluster(folder)) {
       cluster.name(1, listen, way.address());
@@ -82,7 +82,7 @@ class DiscoveryTest {
   @Test
   void aMemberThatStartsSaysSo() throws Exception {
     Cluster cluster = new Cluster(folder);
-    cluster.name(1, FreeAddresses.next());
+    cluster.name(1, Ports.freeAddress());
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     try (PeerThreads threads = PeerThreads.open();
         PeerServer starting =
@@ -95,7 +95,7 @@ class DiscoveryTest {
 
   @Test
   void whereNobodyIsOrNobodyAnswersIsNamed() throws Exception {
-    String nowhere = Cluster.text(FreeAddresses.next());
+    String nowhere = Cluster.text(Ports.freeAddress());
     assertThatThrownBy(() -> RaftMembers.discover(nowhere, null, LONG))
         .isInstanceOf(RaftException.NotDiscovered.class)
         .hasMessageContaining(nowhere);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.etcd.EtcdError;
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
 import dev.rowan.proto.etcdserverpb.MemberAddResponse;
@@ -13,7 +14,6 @@ import dev.rowan.proto.etcdserverpb.MemberPromoteRequest;
 import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
 import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.quorum.MemberGroup;
-import dev.rowan.raft.FreeAddresses;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftStop;
@@ -66,7 +66,7 @@ class QuorumMembersTest {
   @Test
   void aMemberIsListedUnstartedAndComesInOnceItRuns() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder)) {
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       MemberAddResponse added = add(group, 1, MemberGroup.place(listen), false);
       long id = added.getMember().getID();
 
@@ -92,7 +92,7 @@ class QuorumMembersTest {
   void aLearnerIsPromotedThroughAnyMemberOnceItIsInSync() throws Exception {
     try (MemberGroup group = MemberGroup.of(2, folder)) {
       long follower = group.aFollower();
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       long id = add(group, follower, MemberGroup.place(listen), true).getMember().getID();
 
       refused(EtcdError.LEARNER_NOT_READY, () -> promote(group, follower, id));
@@ -158,7 +158,7 @@ class QuorumMembersTest {
   @Test
   void theOnlyVoterGoesOnceAnotherHasItsVote() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder, false)) {
-      InetSocketAddress address = FreeAddresses.next();
+      InetSocketAddress address = Ports.freeAddress();
       long second = add(group, 1, MemberGroup.place(address), false).getMember().getID();
       group.open(second, address);
       CompletableFuture<RaftStop> stopped = group.member(1).raft().stopped();
@@ -233,7 +233,7 @@ class QuorumMembersTest {
   void whoMovesIsFoundWhereItsUrlsSay() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long follower = group.aFollower();
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       group.close(follower);
       long leader = group.awaitLeader();
       var request =
@@ -264,7 +264,7 @@ class QuorumMembersTest {
     try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
       long leader = group.awaitLeader();
       long next = group.aFollower();
-      InetSocketAddress listen = FreeAddresses.next();
+      InetSocketAddress listen = Ports.freeAddress();
       long id = add(group, leader, MemberGroup.place(listen), false).getMember().getID();
       group.member(leader).members().leadership().moveTo(next).get(60, TimeUnit.SECONDS);
       group.close(leader);

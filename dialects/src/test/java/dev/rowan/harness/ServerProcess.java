@@ -1,8 +1,7 @@
-package dev.rowan.it;
-
-import static org.awaitility.Awaitility.await;
+package dev.rowan.harness;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A server as a process of its own: started, stopped in each way that the outside world stops one,
@@ -29,20 +27,22 @@ public final class ServerProcess implements AutoCloseable {
   /** For a whole run that ends by itself, from the start of its JVM on. */
   private static final Duration RUN_MAX = Duration.ofMinutes(5);
 
+  private static final Duration POLL = Duration.ofMillis(20);
+
   private static final int LOG_TAIL_CHARS = 4000;
 
   private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
 
   static {
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(() -> RUNNING.forEach(Process::destroyForcibly), "server-killer"));
+    AtExit.add(() -> RUNNING.forEach(Process::destroyForcibly));
   }
 
   private final List<String> command;
   private final Path log;
   private final String ready;
   private volatile Process process;
+
+  /** The size of the log at the last start. */
   private int logStart;
 
   private ServerProcess(List<String> command, Path log, String ready) {
@@ -58,34 +58,38 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a command that is not etcd's like.
+   * Starts a server other than etcd or Rowan. Returns at once.
    *
    * @param ready what it logs when it serves
    */
-  static ServerProcess start(List<String> command, Path log, String ready) {
+  public static ServerProcess start(List<String> command, Path log, String ready) {
     return new ServerProcess(command, log, ready);
   }
 
   /** Waits until the server's log says that it serves, and fails if it ends before. */
   public ServerProcess awaitReady() {
-    await()
-        .atMost(START_MAX)
-        .pollInterval(Duration.ofMillis(20))
-        .failFast(
-            "the server ended",
-            () -> {
-              if (!process.isAlive() && !isReady()) {
-                throw new IllegalStateException(
-                    "ended with " + process.exitValue() + ": " + command + "\n" + logTail());
-              }
-            })
-        .conditionEvaluationListener(null)
-        .untilAsserted(() -> {
-          if (!isReady()) {
-            throw new AssertionError("not ready: " + command + "\n" + logTail());
-          }
-        });
-    return this;
+    long deadline = System.nanoTime() + START_MAX.toNanos();
+    try (InputStream output = Files.newInputStream(log)) {
+      output.skipNBytes(logStart);
+      String unread = "";
+      while (true) {
+        // In this order, because the server may log the line and end at once.
+        boolean alive = process.isAlive();
+        unread += new String(output.readAllBytes(), StandardCharsets.ISO_8859_1);
+        if (unread.contains(ready)) {
+          return this;
+        }
+        if (!alive || System.nanoTime() - deadline > 0) {
+          String problem = alive ? "not ready" : "ended with " + process.exitValue();
+          throw new IllegalStateException(problem + ": " + command + "\n" + logTail());
+        }
+        // The line may have been written in part.
+        unread = unread.substring(Math.max(0, unread.length() - ready.length()));
+        var _ = hasEnded(POLL);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Kills it at once (SIGKILL) and waits for its end. */
@@ -95,7 +99,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Kills it and every process that it has started, and waits for their end. */
-  void killTree() {
+  public void killTree() {
     List<ProcessHandle> children = process.descendants().toList();
     process.destroyForcibly();
     children.forEach(ProcessHandle::destroyForcibly);
@@ -126,9 +130,9 @@ public final class ServerProcess implements AutoCloseable {
     signal("CONT");
   }
 
-  /** Sends a signal to it and to every process that it has started. */
+  /** Sends a signal to it and to its children. A child may end meanwhile. */
   void signalTree(String name) {
-    process.descendants().forEach(child -> signal(name, child.pid()));
+    process.descendants().forEach(child -> Exec.run("kill", "-" + name, "" + child.pid()));
     signal(name);
   }
 
@@ -166,7 +170,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private Process launch() {
-    logStart = log().length();
+    logStart = Math.toIntExact(log.toFile().length());
     try {
       Process started =
           new ProcessBuilder(command)
@@ -180,44 +184,28 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private boolean isReady() {
-    return log().indexOf(ready, logStart) >= 0;
-  }
-
   private String logTail() {
     String text = log();
     return text.substring(Math.max(logStart, text.length() - LOG_TAIL_CHARS));
   }
 
   private void awaitEnd(Duration atMost) {
-    try {
-      if (!process.waitFor(atMost.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IllegalStateException("did not end: " + command + "\n" + logTail());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(e);
+    if (!hasEnded(atMost)) {
+      throw new IllegalStateException("did not end: " + command + "\n" + logTail());
     }
     RUNNING.remove(process);
   }
 
-  private void signal(String name) {
-    signal(name, pid());
+  private boolean hasEnded(Duration within) {
+    try {
+      return process.waitFor(within);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
   }
 
-  private static void signal(String name, long pid) {
-    try {
-      int status =
-          new ProcessBuilder("kill", "-" + name, Long.toString(pid))
-              .start()
-              .onExit()
-              .join()
-              .exitValue();
-      if (status != 0) {
-        throw new IllegalStateException("kill -" + name + " " + pid + " failed");
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  void signal(String name) {
+    Exec.output("kill", "-" + name, "" + pid());
   }
 }

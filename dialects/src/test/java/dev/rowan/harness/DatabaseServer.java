@@ -1,4 +1,4 @@
-package dev.rowan.it;
+package dev.rowan.harness;
 
 /** A database server of a test's own, which may be made to fail. */
 public interface DatabaseServer extends AutoCloseable {

@@ -1,34 +1,33 @@
-package dev.rowan.it.faults;
+package dev.rowan.harness;
 
+import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 
 /** A file system of some megabytes, of which a file takes a part until it is deleted. */
-record SmallDisk(Path folder) implements AutoCloseable {
+public record SmallDisk(Path folder) implements AutoCloseable {
   private static final int SQLITE_MEGABYTES = 24;
   private static final int BALLAST_BYTES = 12 << 20;
 
   /** Mounts one for a SQLite file, half full. */
-  static SmallDisk mount() {
+  public static SmallDisk mount() {
     SmallDisk disk = mount(SQLITE_MEGABYTES);
     disk.fill(BALLAST_BYTES);
     return disk;
   }
 
-  /** Mounts an empty one; the calling test is skipped where that is not permitted. */
-  static SmallDisk mount(int megabytes) {
+  /** Mounts an empty one. Ends the calling test if this user may not mount. */
+  public static SmallDisk mount(int megabytes) {
     try {
       Path folder = Files.createTempDirectory("rowan-small-disk-");
       String size = "size=" + megabytes + "m";
-      int status = run("mount", "-t", "tmpfs", "-o", size, "rowan-small-disk", folder.toString());
-      if (status != 0) {
+      Exec mount = Exec.run("mount", "-t", "tmpfs", "-o", size, "rowan", folder.toString());
+      if (mount.failed()) {
         Files.delete(folder);
+        throw Required.missing("only root on Linux may mount a small disk: " + mount.output());
       }
-      Assumptions.assumeTrue(status == 0, "only root may mount a small disk to fill");
       return new SmallDisk(folder);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -36,7 +35,7 @@ record SmallDisk(Path folder) implements AutoCloseable {
   }
 
   /** Takes all of it but so many bytes; others may take these meanwhile. */
-  void leave(long bytes) {
+  public void leave(long bytes) {
     fill(Math.max(0, usable() - bytes));
   }
 
@@ -51,7 +50,7 @@ record SmallDisk(Path folder) implements AutoCloseable {
   }
 
   /** Bytes that are free. */
-  long usable() {
+  public long usable() {
     try {
       return Files.getFileStore(folder).getUsableSpace();
     } catch (IOException e) {
@@ -60,7 +59,7 @@ record SmallDisk(Path folder) implements AutoCloseable {
   }
 
   /** Frees what was taken. */
-  void makeRoom() {
+  public void makeRoom() {
     try {
       Files.delete(ballast());
     } catch (IOException e) {
@@ -72,20 +71,10 @@ record SmallDisk(Path folder) implements AutoCloseable {
     return folder.resolve("ballast");
   }
 
-  private static int run(String... command) throws IOException {
-    return new ProcessBuilder(List.of(command))
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .start()
-        .onExit()
-        .join()
-        .exitValue();
-  }
-
   @Override
   public void close() {
     try {
-      run("umount", "--lazy", folder.toString());
+      Exec.output("umount", "--lazy", folder.toString());
       Files.delete(folder);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,8 +1,9 @@
-package dev.rowan.it;
+package dev.rowan.harness;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -12,18 +13,18 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Free ports of the loopback address: from below those that the system gives to clients, and for
- * each JVM that tests run in from a range of its own, so that none is given to two. A JVM has its
- * range by a lock on a file that all on this machine know.
+ * Free ports of the loopback address. They are lower than those that the system gives to clients,
+ * so no client takes one while its server is down. Each JVM locks a range of its own, so no two
+ * tests get the same port. Any thread.
  */
 public final class Ports {
   private static final int FIRST = 12_000;
-  private static final int RANGE = 2_500;
-  private static final int RANGES = 8;
+  private static final int RANGE = 1_000;
+  private static final int RANGES = 20;
   private static final Path LOCKS =
       Path.of(
           System.getProperty("java.io.tmpdir"),
-          "rowan-test-ports-" + System.getProperty("user.name"));
+          "rowan-port-ranges-" + System.getProperty("user.name"));
 
   private static final Claim CLAIM = claim();
   private static final int START = FIRST + RANGE * CLAIM.range();
@@ -44,6 +45,11 @@ public final class Ports {
       }
     }
     throw new IllegalStateException("no free port from " + START + " on");
+  }
+
+  /** The loopback address with a {@link #free} port. */
+  public static InetSocketAddress freeAddress() {
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), free());
   }
 
   private static boolean isFree(int port) {

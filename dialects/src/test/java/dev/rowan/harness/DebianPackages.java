@@ -1,9 +1,8 @@
-package dev.rowan.it;
+package dev.rowan.harness;
 
 import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +22,6 @@ import java.util.stream.Stream;
  * @param root the folder that has the packages' files, as / would
  */
 public record DebianPackages(Path root) {
-  private static final Path CACHE =
-      Path.of(
-          System.getProperty(
-              "rowan.cache", System.getProperty("user.home") + "/.cache/rowan-tests"));
-
   /** A package that would be installed. */
   private static final Pattern MISSING = Pattern.compile("(?m)^Inst (\\S+)");
 
@@ -35,7 +29,7 @@ public record DebianPackages(Path root) {
 
   /**
    * The command that runs a program: the installed one if there is one, else that of its package.
-   * Where the package can't be had, the calling test is skipped.
+   * Ends the calling test if the package can't be downloaded.
    *
    * @param installed its path where it is installed
    */
@@ -62,9 +56,9 @@ public record DebianPackages(Path root) {
    * @param alone packages that need no others beside those
    * @throws IOException if the packages can't be had; the message says why
    */
-  static DebianPackages unpacked(String name, List<String> whole, String... alone)
+  public static DebianPackages unpacked(String name, List<String> whole, String... alone)
       throws IOException {
-    Path root = CACHE.resolve(name).resolve("root");
+    Path root = Folders.CACHE.resolve(name).resolve("root");
     if (!Files.isDirectory(root)) {
       fetch(root, whole, alone);
     }
@@ -94,27 +88,27 @@ public record DebianPackages(Path root) {
     } catch (FileAlreadyExistsException e) {
       // Another JVM was quicker.
     }
-    run(cache, List.of("rm", "-rf", folder.toString()));
+    Folders.delete(folder);
   }
 
   private static String run(Path folder, List<String> command) throws IOException {
-    Process process =
-        new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.onExit().join().exitValue() != 0) {
-      throw new IOException(command + ": " + output.strip());
+    Exec ended = Exec.run(new ProcessBuilder(command).directory(folder.toFile()), "");
+    if (ended.failed()) {
+      throw new IOException(command + ": " + ended.output().strip());
     }
-    return output;
+    return ended.output();
   }
 
   /** A file of the packages by the path that it would be installed at. */
-  Path file(String installed) {
-    return root.resolve(installed.substring(1));
+  public Path file(String installed) {
+    Path file = root.resolve(installed.substring(1));
+    // Debian 13 moved /bin and /sbin below /usr.
+    return Files.exists(file) ? file : root.resolve("usr" + installed);
   }
 
   /** The command that runs a program with the libraries of the packages. */
-  List<String> command(String installed) {
-    try (Stream<Path> files = Files.walk(root.resolve("usr"))) {
+  public List<String> command(String installed) {
+    try (Stream<Path> files = Files.walk(root)) {
       List<String> libraries =
           files
               .filter(file -> LIBRARY.matcher(file.getFileName().toString()).find())

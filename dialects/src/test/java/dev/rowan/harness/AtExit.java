@@ -1,0 +1,33 @@
+package dev.rowan.harness;
+
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Cleans up when the JVM ends, in reverse order: a server stops before its folder is deleted. The
+ * JVM's own shutdown hooks have no order. Any thread.
+ */
+final class AtExit {
+  private static final Deque<Runnable> STEPS = new ConcurrentLinkedDeque<>();
+
+  static {
+    Runtime.getRuntime().addShutdownHook(new Thread(AtExit::runAll, "test-cleanup"));
+  }
+
+  private AtExit() {}
+
+  static void add(Runnable step) {
+    STEPS.addFirst(step);
+  }
+
+  private static void runAll() {
+    for (Runnable step : STEPS) {
+      try {
+        step.run();
+      } catch (RuntimeException e) {
+        LoggerFactory.getLogger(AtExit.class).warn("a test's server or folder remains", e);
+      }
+    }
+  }
+}

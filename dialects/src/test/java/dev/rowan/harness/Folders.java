@@ -1,0 +1,101 @@
+package dev.rowan.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.JarURLConnection;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/** The folders of the tests' servers and programs. Any thread. */
+public final class Folders {
+  /** Keeps programs from one build to the next. */
+  static final Path CACHE =
+      Path.of(
+          System.getProperty(
+              "rowan.cache", System.getProperty("user.home") + "/.cache/rowan-tests"));
+
+  private static final Path SERVERS =
+      Path.of(System.getProperty("rowan.servers", "target/servers")).toAbsolutePath();
+
+  private Folders() {}
+
+  /** Fills an empty folder. */
+  interface Filler {
+    void fill(Path folder) throws IOException;
+  }
+
+  /** Creates a folder below {@code target}, which remains after the tests. */
+  public static Path kept(String name) {
+    try {
+      return Files.createTempDirectory(Files.createDirectories(SERVERS), name + "-");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Creates a folder that is deleted when the JVM ends. Its path is short enough for a unix socket,
+   * which has 104 bytes on macOS.
+   */
+  static Path temporary() {
+    try {
+      Path folder = Files.createTempDirectory("rowan-");
+      AtExit.add(() -> delete(folder));
+      return folder;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns a folder of a cache. The first caller on this machine fills it, and others wait. */
+  static synchronized Path cached(Path cache, String name, Filler filler) {
+    Path folder = cache.resolve(name);
+    Path complete = cache.resolve(name + ".complete");
+    try (FileChannel channel =
+            FileChannel.open(
+                Files.createDirectories(cache).resolve(name + ".lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
+        FileLock _ = channel.lock()) {
+      if (Files.notExists(complete) || Files.notExists(folder)) {
+        Files.deleteIfExists(complete);
+        delete(folder);
+        filler.fill(Files.createDirectory(folder));
+        Files.createFile(complete);
+      }
+      return folder;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the jar that holds a resource. The jar's name has its version. */
+  static Path jarOf(URL resource) {
+    try {
+      return Path.of(((JarURLConnection) resource.openConnection()).getJarFileURL().toURI());
+    } catch (IOException | URISyntaxException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Copies a folder with the owners and permissions of its files. */
+  static void copy(Path from, Path to) {
+    Exec.output("cp", "-RPp", from.toString(), to.toString());
+  }
+
+  static void delete(Path folder) {
+    if (Files.exists(folder)) {
+      Exec.output("rm", "-rf", folder.toString());
+    }
+  }
+
+  static void permit(Path file, String permissions) throws IOException {
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+  }
+}

@@ -1,0 +1,269 @@
+package dev.rowan.harness;
+
+import static org.awaitility.Awaitility.await;
+
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * A durable MariaDB server on a port of its own, for Linux on amd64. Its log is below {@code
+ * target}. Not thread-safe, except for {@link #newDatabase} and {@link #execute}.
+ */
+public final class MariaDbServer implements DatabaseServer {
+  private static final String READY = "ready for connections";
+
+  private static final int CONNECTIONS = 300;
+
+  /** The server allows no fewer. */
+  private static final int CONNECTIONS_MIN = 10;
+
+  private static final int TOO_MANY_CONNECTIONS = 1040;
+
+  private final AtomicInteger databases = new AtomicInteger();
+  private final int port = Ports.free();
+  private final int adminPort = Ports.free();
+  private final Path folder;
+  private final DataFolder data;
+  private final ServerProcess process;
+
+  /** Connections that leave no room for others. */
+  private final List<Connection> occupying = new ArrayList<>();
+
+  /**
+   * Returns when the server accepts connections.
+   *
+   * @param folder for its socket and its redo log
+   * @param disk the parent of its data folder
+   */
+  private MariaDbServer(Path folder, Path disk, String... flags) {
+    this.folder = folder;
+    this.data = new DataFolder(disk.resolve("data"));
+    MariaDbPrograms programs = MariaDbPrograms.unpacked();
+    programs.createData(data.folder());
+    List<String> command = programs.server(data.folder());
+    if (!disk.equals(folder)) {
+      Exec.output("mv", data.folder().resolve("ib_logfile0").toString(), folder.toString());
+      command.add("--innodb-log-group-home-dir=" + folder);
+    }
+    command.add("--port=" + port);
+    command.add("--bind-address=127.0.0.1,127.0.0.2");
+    command.add("--extra-port=" + adminPort);
+    command.add("--max-connections=" + CONNECTIONS);
+    command.add("--socket=" + folder.resolve("socket"));
+    command.addAll(certificate());
+    command.addAll(List.of(flags));
+    this.process = ServerProcess.start(command, Folders.kept("mariadb").resolve("log"), READY);
+    AtExit.add(this::close);
+    process.awaitReady();
+  }
+
+  private static final class Shared {
+    static final MariaDbServer SERVER = start();
+  }
+
+  /** The server for all tests of this JVM that only need a database. No test may close it. */
+  public static MariaDbServer shared() {
+    return Shared.SERVER;
+  }
+
+  /** Starts an empty server. Its certificate is self-signed, unless the flags name another. */
+  public static MariaDbServer start(String... flags) {
+    Path folder = Folders.temporary();
+    return new MariaDbServer(folder, folder, flags);
+  }
+
+  /** Starts an empty server with its tables in this folder and its redo log outside. */
+  public static MariaDbServer startWithTablesIn(Path disk) {
+    return new MariaDbServer(Folders.temporary(), disk);
+  }
+
+  /** Without one, the server creates an RSA key at each start, which takes up to 20 s. */
+  private static List<String> certificate() {
+    try {
+      X509Bundle pair =
+          new CertificateBuilder()
+              .ecp256()
+              .subject("CN=server")
+              .setIsCertificateAuthority(true)
+              .buildSelfSigned();
+      return List.of(
+          "--ssl-cert=" + pair.toTempCertChainPem(), "--ssl-key=" + pair.toTempPrivateKeyPem());
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public String newDatabase() {
+    // Rowan makes it.
+    return "mysql://root@127.0.0.1:" + port + "/rowan_" + databases.incrementAndGet();
+  }
+
+  @Override
+  public int port() {
+    return port;
+  }
+
+  /** Runs a statement as root. */
+  public void execute(String sql) {
+    try (Connection connection = connect(adminPort);
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Connects as root to an endpoint that {@link #newDatabase} returned. */
+  public static Connection connect(String endpoint) throws SQLException {
+    String url = endpoint.replace("mysql://root@", "jdbc:mariadb://");
+    return DriverManager.getConnection(url + "?createDatabaseIfNotExist=true", properties());
+  }
+
+  private static Connection connect(int port) throws SQLException {
+    return DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/", properties());
+  }
+
+  /** {@inheritDoc} There are too many already. */
+  @Override
+  public void refuseConnections() {
+    execute("SET GLOBAL max_connections = " + CONNECTIONS_MIN);
+    // An administrator may have one more, and Rowan is one here.
+    while (occupying.size() <= CONNECTIONS_MIN) {
+      cutConnections();
+      occupy();
+    }
+  }
+
+  private void occupy() {
+    try {
+      while (true) {
+        occupying.add(connect(port));
+      }
+    } catch (SQLException e) {
+      if (e.getErrorCode() != TOO_MANY_CONNECTIONS) {
+        throw new IllegalStateException(e);
+      }
+    }
+  }
+
+  @Override
+  public void acceptConnections() {
+    execute("SET GLOBAL max_connections = " + CONNECTIONS);
+    try {
+      for (Connection connection : occupying) {
+        connection.close();
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+    occupying.clear();
+  }
+
+  @Override
+  public void backUp() {
+    data.backUp();
+  }
+
+  @Override
+  public void putBack() {
+    data.putBack();
+  }
+
+  @Override
+  public void cutConnections() {
+    try (Connection connection = connect(adminPort);
+        Statement list = connection.createStatement();
+        Statement kill = connection.createStatement();
+        ResultSet result =
+            list.executeQuery(
+                "SELECT id FROM information_schema.processlist WHERE db LIKE 'rowan\\_%'")) {
+      while (result.next()) {
+        kill(kill, result.getLong(1));
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static Properties properties() {
+    Properties properties = new Properties();
+    properties.put("user", "root");
+    properties.put("sslMode", "disable");
+    return properties;
+  }
+
+  private static void kill(Statement kill, long connection) throws SQLException {
+    try {
+      kill.execute("KILL " + connection);
+    } catch (SQLException e) {
+      if (e.getErrorCode() != 1094) {
+        throw e;
+      }
+      // It was gone already.
+    }
+  }
+
+  @Override
+  public void kill() {
+    process.killTree();
+  }
+
+  @Override
+  public void hang() {
+    process.suspend();
+    // On a busy machine, a thread may still answer a request after the signal was sent.
+    // One list of threads may lack one that runs, if another ended meanwhile.
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .during(Duration.ofMillis(20))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(this::isSuspended);
+  }
+
+  private boolean isSuspended() throws IOException {
+    try (Stream<Path> threads = Files.list(Path.of("/proc", process.pid() + "", "task"))) {
+      for (Path thread : threads.toList()) {
+        if (!Files.readString(thread.resolve("status")).contains("State:\tT")) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  @Override
+  public void goOn() {
+    process.resume();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return process.isAlive();
+  }
+
+  @Override
+  public void startAgain() {
+    process.startAgain();
+  }
+
+  @Override
+  public void close() {
+    process.killTree();
+    Folders.delete(folder);
+  }
+}

@@ -1,0 +1,92 @@
+package dev.rowan.harness;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.tukaani.xz.XZInputStream;
+
+/**
+ * PostgreSQL's programs for this platform, and an empty data folder. Both are made once on each
+ * machine. Any thread.
+ *
+ * <p>PostgreSQL refuses to run as root. If the tests run as root, it runs as {@code nobody}.
+ */
+final class PostgresPrograms {
+  private static final boolean ROOT = System.getProperty("user.name").equals("root");
+
+  /** The system's user that runs the programs. */
+  static final String USER = ROOT ? "nobody" : System.getProperty("user.name");
+
+  /** Other users can't enter root's home. */
+  private static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Folders.CACHE;
+
+  private static final URL ARCHIVE = archive();
+
+  private static final Path FOLDER =
+      Folders.cached(
+          CACHE, Folders.jarOf(ARCHIVE).getFileName() + ".unpacked", PostgresPrograms::unpack);
+
+  private PostgresPrograms() {}
+
+  /** The root pom chooses the jar for this platform. */
+  private static URL archive() {
+    String system = System.getProperty("os.name").startsWith("Mac") ? "darwin" : "linux";
+    String processor = System.getProperty("os.arch").equals("aarch64") ? "arm_64" : "x86_64";
+    String name = "/postgres-" + system + "-" + processor + ".txz";
+    URL archive = PostgresPrograms.class.getResource(name);
+    if (archive == null) {
+      throw new IllegalStateException("no jar of the class path has " + name);
+    }
+    return archive;
+  }
+
+  private static void unpack(Path folder) throws IOException {
+    Path tar = folder.resolve("programs.tar");
+    try (InputStream archive = new XZInputStream(ARCHIVE.openStream())) {
+      Files.copy(archive, tar);
+    }
+    Exec.output("tar", "-xf", tar.toString(), "-C", folder.toString());
+    Files.delete(tar);
+    if (ROOT) {
+      Exec.output("chmod", "a+rx", CACHE.toString(), folder.toString());
+    }
+    Path template = Files.createDirectory(folder.resolve("template"));
+    handOver(template);
+    List<String> initdb = command(folder, "initdb");
+    initdb.addAll(List.of("--pgdata=" + template, "--username=postgres", "--auth=trust"));
+    // Small segments are copied quickly, and fit on a small disk.
+    initdb.addAll(List.of("--no-locale", "--encoding=UTF8", "--wal-segsize=1", "--no-sync"));
+    Exec.output(new ProcessBuilder(initdb).directory(folder.toFile()));
+  }
+
+  /** Creates the data folder of an empty server. */
+  static void createData(Path data) {
+    Folders.copy(FOLDER.resolve("template"), data);
+  }
+
+  /** Makes {@link #USER} the owner of a file or of a folder with its contents. */
+  static void handOver(Path file) {
+    if (ROOT) {
+      Exec.output("chown", "-R", USER, file.toString());
+    }
+  }
+
+  /** The command that starts a server. The caller adds arguments. */
+  static List<String> server() {
+    return command(FOLDER, "postgres");
+  }
+
+  private static List<String> command(Path folder, String program) {
+    List<String> command = new ArrayList<>();
+    if (ROOT) {
+      command.addAll(List.of("setpriv", "--reuid=" + USER, "--regid=65534", "--clear-groups"));
+    }
+    // On macOS, the server doesn't start without a valid locale.
+    command.addAll(List.of("env", "LC_ALL=C", folder.resolve("bin").resolve(program).toString()));
+    return command;
+  }
+}

@@ -1,0 +1,241 @@
+package dev.rowan.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A PostgreSQL server on a port of its own. Its log is below {@code target}. Not thread-safe,
+ * except for {@link #newDatabase} and {@link #execute}.
+ */
+public final class PostgresServer implements DatabaseServer {
+  private static final String READY = "database system is ready to accept connections";
+
+  private final AtomicInteger databases = new AtomicInteger();
+  private final int port = Ports.free();
+  private final Path folder;
+  private final DataFolder data;
+  private final ServerProcess process;
+
+  /**
+   * Returns when the server accepts connections.
+   *
+   * @param folder for its socket and its other files
+   * @param settings such as {@code ssl=on}
+   */
+  private PostgresServer(Path folder, Path data, String... settings) {
+    this.folder = folder;
+    this.data = new DataFolder(data);
+    PostgresPrograms.handOver(folder);
+    List<String> command = PostgresPrograms.server();
+    command.addAll(List.of("-D", data.toString(), "-p", "" + port, "-k", folder.toString()));
+    command.addAll(List.of("--shared_buffers=32MB", "--timezone=UTC"));
+    for (String setting : settings) {
+      command.add("--" + setting);
+    }
+    this.process = ServerProcess.start(command, Folders.kept("postgres").resolve("log"), READY);
+    AtExit.add(this::close);
+    process.awaitReady();
+  }
+
+  private static final class Shared {
+    static final PostgresServer SERVER =
+        start(
+            "fsync=off",
+            "synchronous_commit=off",
+            "full_page_writes=off",
+            "wal_init_zero=off",
+            "max_connections=300");
+  }
+
+  /**
+   * The server for all tests of this JVM that only need a database. It is not durable, so no test
+   * may kill or close it.
+   */
+  public static PostgresServer shared() {
+    return Shared.SERVER;
+  }
+
+  /** Starts an empty server. It is durable unless a setting such as {@code fsync=off} says no. */
+  public static PostgresServer start(String... settings) {
+    Path folder = Folders.temporary();
+    return new PostgresServer(folder, newData(folder), settings);
+  }
+
+  /** Starts an empty, durable server with its tables and its WAL in this folder. */
+  public static PostgresServer startIn(Path disk) {
+    return new PostgresServer(Folders.temporary(), newData(disk));
+  }
+
+  /** Starts an empty, durable server with its tables in this folder and its WAL outside. */
+  public static PostgresServer startWithTablesIn(Path disk) {
+    Path folder = Folders.temporary();
+    Path data = newData(disk);
+    Path wal = data.resolve("pg_wal");
+    Folders.copy(wal, folder.resolve("wal"));
+    Folders.delete(wal);
+    try {
+      Files.createSymbolicLink(wal, folder.resolve("wal"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new PostgresServer(folder, data);
+  }
+
+  /**
+   * Starts an empty, durable server with TLS. All users except {@code postgres} need a certificate.
+   *
+   * @param root the issuer of the users' certificates
+   * @param addresses where the server listens, separated by commas
+   */
+  public static PostgresServer startWithTls(
+      Path root, Path certificate, Path key, String addresses) {
+    Path folder = Folders.temporary();
+    try {
+      // The server's user must own the files.
+      Path ownKey = Files.copy(key, folder.resolve("server.key"));
+      Folders.permit(ownKey, "rw-------");
+      String users =
+          """
+          host all postgres 127.0.0.0/8 trust
+          hostssl all all 127.0.0.0/8 trust clientcert=verify-ca
+          """;
+      return new PostgresServer(
+          folder,
+          newData(folder),
+          "hba_file=" + Files.writeString(folder.resolve("users.conf"), users),
+          "listen_addresses=" + addresses,
+          "ssl=on",
+          "ssl_ca_file=" + Files.copy(root, folder.resolve("root.crt")),
+          "ssl_cert_file=" + Files.copy(certificate, folder.resolve("server.crt")),
+          "ssl_key_file=" + ownKey);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path newData(Path parent) {
+    Path data = parent.resolve("data");
+    PostgresPrograms.createData(data);
+    return data;
+  }
+
+  /** The system's user that runs the servers. */
+  public static String systemUser() {
+    return PostgresPrograms.USER;
+  }
+
+  /** Connects as {@code postgres} to an endpoint that {@link #newDatabase} returned. */
+  public static Connection connect(String endpoint) throws SQLException {
+    String url = "jdbc:postgresql://" + endpoint.substring(endpoint.indexOf('@') + 1);
+    return DriverManager.getConnection(url, "postgres", "");
+  }
+
+  @Override
+  public String newDatabase() {
+    String name = "rowan_" + databases.incrementAndGet();
+    execute("CREATE DATABASE " + name);
+    return endpoint(name);
+  }
+
+  private String endpoint(String database) {
+    return "postgres://postgres@127.0.0.1:" + port + "/" + database;
+  }
+
+  @Override
+  public int port() {
+    return port;
+  }
+
+  @Override
+  public void cutConnections() {
+    execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname LIKE 'rowan\\_%'");
+  }
+
+  @Override
+  public void refuseConnections() {
+    allowConnections(false);
+    cutConnections();
+  }
+
+  @Override
+  public void acceptConnections() {
+    allowConnections(true);
+  }
+
+  private void allowConnections(boolean allow) {
+    for (int i = 1; i <= databases.get(); i++) {
+      execute("ALTER DATABASE rowan_" + i + " ALLOW_CONNECTIONS " + allow);
+    }
+  }
+
+  @Override
+  public void backUp() {
+    data.backUp();
+  }
+
+  @Override
+  public void putBack() {
+    data.putBack();
+  }
+
+  @Override
+  public void kill() {
+    process.killTree();
+  }
+
+  @Override
+  public void hang() {
+    process.signalTree("STOP");
+  }
+
+  @Override
+  public void goOn() {
+    process.signalTree("CONT");
+  }
+
+  @Override
+  public boolean isRunning() {
+    return process.isAlive();
+  }
+
+  @Override
+  public void startAgain() {
+    process.startAgain();
+  }
+
+  /** Ends the sessions and shuts the server down in order, as {@code pg_ctl stop} does. */
+  public void stop() {
+    process.signal("INT");
+    process.awaitExit();
+  }
+
+  /** Ends the server and deletes its files. After SIGKILL, its shared memory would remain. */
+  @Override
+  public void close() {
+    if (process.isAlive()) {
+      process.signalTree("CONT");
+      process.signal("QUIT");
+      process.awaitExit();
+    }
+    Folders.delete(folder);
+  }
+
+  /** Runs a statement as {@code postgres}. */
+  public void execute(String sql) {
+    try (Connection connection = connect(endpoint("postgres"));
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}
