@@ -17,9 +17,15 @@ path_java_home() {
   dirname "$(dirname "$path_java")"
 }
 
+# The home of the JDK that macOS knows, or nothing.
+macos_java_home() {
+  PATH=$PATH:/usr/libexec java_home -v "$rowan_java_min+" 2>/dev/null || true
+}
+
 find_jdk() {
-  for jdk in "${JAVA_HOME:-}" "$(path_java_home)" /usr/lib/jvm/* \
-    "$(/usr/libexec/java_home -v "$rowan_java_min+" 2>/dev/null)" \
+  # macOS does not know the JDKs of Homebrew.
+  for jdk in "${JAVA_HOME:-}" "$(path_java_home)" "$(macos_java_home)" /usr/lib/jvm/* \
+    "${HOMEBREW_PREFIX:-/opt/homebrew}"/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
     "${HOME:-}"/.sdkman/candidates/java/* "${HOME:-}"/.jdks/*; do
     if [ -n "$jdk" ] && is_new_jdk "$jdk"; then
       JAVA_HOME=$jdk

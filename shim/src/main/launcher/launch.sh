@@ -8,7 +8,7 @@ case " $* ${ETCD_INITIAL_CLUSTER:+--initial-cluster} " in *" --initial-cluster"*
 
 # launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: becomes the server.
 # OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: folders of Netty's and SQLite's libraries,
-# unpacked at the build: else every start unpacks them to the temporary directory.
+# unpacked at the build: else, as on macOS, every start unpacks them to the temporary directory.
 launch() {
   java=$1 options=$2 jar=$3 native=$4 sqlite=$5 cache=$6
   shift 6

@@ -35,7 +35,12 @@ final class Systemd {
    *     wait
    */
   static void ready(String socket) {
-    if (socket.isEmpty() || !Epoll.isAvailable()) {
+    if (socket.isEmpty()) {
+      return;
+    }
+    if (!Epoll.isAvailable()) {
+      // Java itself has no unix sockets for datagrams.
+      LOG.warn("systemd cannot be notified without Netty's epoll: give the unit Type=exec");
       return;
     }
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());

@@ -100,7 +100,7 @@ public final class ClientPort implements AutoCloseable {
   private void listen(ListenAddress address, List<ServerStreamTracer.Factory> calls)
       throws StartException {
     checkUnix(address);
-    NettyServerBuilder builder = NettyServerBuilder.forAddress(address.address());
+    NettyServerBuilder builder = NettyServerBuilder.forAddress(loops.bindAddress(address));
     limit(builder, config.limits());
     keepAlive(builder, config.keepalive());
     var setup = setup(address, config.http().isEmpty() ? http : null);
@@ -162,12 +162,8 @@ public final class ClientPort implements AutoCloseable {
     return listener.urls();
   }
 
-  private void checkUnix(ListenAddress address) throws StartException {
+  private static void checkUnix(ListenAddress address) throws StartException {
     if (address.unix()) {
-      if (!loops.epoll()) {
-        throw address.cannotListen(
-            new IOException("unix sockets need Netty's epoll, which does not load here"));
-      }
       UnixSocket.makeWay(address);
     }
   }

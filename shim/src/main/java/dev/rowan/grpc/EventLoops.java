@@ -8,9 +8,14 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import java.net.SocketAddress;
+import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -25,8 +30,8 @@ import java.util.concurrent.TimeUnit;
  *
  * @param acceptor accepts connections
  * @param group serves connections
- * @param epoll whether the threads use epoll, which unix sockets need, and not NIO
- * @param reusePort whether other processes may listen on the same ports, which needs epoll
+ * @param epoll whether the threads use epoll, and not NIO
+ * @param reusePort whether other processes may listen on the same ports
  */
 public record EventLoops(
     EventLoopGroup acceptor, EventLoopGroup group, boolean epoll, boolean reusePort)
@@ -60,13 +65,22 @@ public record EventLoops(
     return Runnable::run;
   }
 
-  /** Creates a socket to listen on. Unix sockets need epoll. */
+  /** The address to which a socket from {@link #newServer} binds. */
+  SocketAddress bindAddress(ListenAddress address) {
+    return address.unix() && !epoll
+        ? UnixDomainSocketAddress.of(address.path())
+        : address.address();
+  }
+
+  /** Creates a socket to listen on. */
   public ServerChannel newServer(boolean unix) {
     if (unix) {
-      return new EpollServerDomainSocketChannel();
+      return epoll ? new EpollServerDomainSocketChannel() : new NioServerDomainSocketChannel();
     }
     if (!epoll) {
-      return new NioServerSocketChannel();
+      NioServerSocketChannel socket = new NioServerSocketChannel();
+      socket.config().setOption(NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT), reusePort);
+      return socket;
     }
     EpollServerSocketChannel socket = new EpollServerSocketChannel();
     socket.config().setReusePort(reusePort);

@@ -37,7 +37,7 @@ final class HttpListener {
                     connection.pipeline().addLast(setup.begin(null));
                   }
                 })
-            .bind(address.address())
+            .bind(loops.bindAddress(address))
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw address.cannotListen(bound.cause());

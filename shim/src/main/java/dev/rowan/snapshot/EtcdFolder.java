@@ -3,6 +3,7 @@ package dev.rowan.snapshot;
 import com.google.protobuf.ByteString;
 import dev.rowan.snapshot.bolt.BoltReader;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
@@ -94,10 +95,15 @@ public final class EtcdFolder {
     return applied.get();
   }
 
-  /** Whether a process has locked a file, as a running etcd does. Unknown counts as no. */
+  /**
+   * Whether a process has locked a file, as a running etcd does with flock(2). On macOS, that lock
+   * excludes Java's. On Linux it does not, but the kernel lists it.
+   */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {
-      return false;
+      try (FileChannel channel = FileChannel.open(file)) {
+        return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+      }
     }
     String inode = ":" + Files.getAttribute(file, "unix:ino") + " ";
     return Files.readAllLines(LOCKS).stream()

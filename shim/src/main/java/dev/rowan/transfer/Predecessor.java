@@ -151,7 +151,12 @@ public final class Predecessor {
     }
     try {
       Object owner = Files.getAttribute(place, "unix:uid");
-      Object self = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+      // A container's user may have no name.
+      Path process = Path.of("/proc/self");
+      Object self =
+          Files.exists(process)
+              ? Files.getAttribute(process, "unix:uid")
+              : System.getProperty("user.name");
       return owner.equals(self) || Files.isWritable(place)
           ? ""
           : " %s belongs to user %s: start Rowan as that user, or give it to user %s."

@@ -10,9 +10,8 @@ import dev.rowan.proto.etcdserverpb.RangeResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -176,12 +175,13 @@ class ProtocolsTest {
   }
 
   private static RangeResponse rangeOverUnix(Path path) throws InterruptedException {
-    var group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+    var group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     try {
       return range(
-          NettyChannelBuilder.forAddress(new DomainSocketAddress(path.toString()))
+          NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(path))
+              .overrideAuthority("localhost")
               .eventLoopGroup(group)
-              .channelType(EpollDomainSocketChannel.class)
+              .channelType(NioDomainSocketChannel.class)
               .usePlaintext()
               .build());
     } finally {

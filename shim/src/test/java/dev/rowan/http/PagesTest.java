@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 
 class PagesTest {
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
@@ -107,8 +108,9 @@ class PagesTest {
             "rowan_watch_lag_revisions 11.0",
             "rowan_leases 12.0",
             "rowan_compact_revision 14.0");
-    assertThat(reply.body())
-        .contains("process_resident_memory_bytes ", "process_cpu_seconds_total ", "jvm_gc_seconds");
+    assertThat(reply.body()).contains("process_cpu_seconds_total ", "jvm_gc_seconds");
+    assertThat(reply.body().contains("process_resident_memory_bytes "))
+        .isEqualTo(OS.LINUX.isCurrentOs());
   }
 
   /** H-2. */

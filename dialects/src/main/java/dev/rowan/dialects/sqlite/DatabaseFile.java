@@ -300,6 +300,8 @@ final class DatabaseFile implements AutoCloseable {
     SQLiteConfig config = new SQLiteConfig();
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     config.setSynchronous(sync.mode);
+    // On macOS, a plain fsync leaves the data in the drive's cache. Linux ignores this.
+    config.enableFullSync(true);
     // Otherwise each insert costs another query.
     config.setGetGeneratedKeys(false);
     return config;
