@@ -3,27 +3,25 @@ package dev.rowan.fuzz;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
  * What every parser must do with any input: read it, or refuse it with a documented error, in time
- * and memory in proportion to the input's size.
+ * and memory in proportion to the input's size. Jazzer makes the inputs from the samples.
  *
- * <p>{@link Mutator} makes each input from samples and a number. A failure names the number, and
- * {@code -Drowan.fuzz.seed=NUMBER} begins with the same input. {@code -Drowan.fuzz.seconds=600}
- * runs each target for longer. {@link JazzerTarget} runs the same targets with coverage feedback.
+ * <ul>
+ *   <li>{@code -Drowan.fuzz.seconds=600} runs each target for longer.
+ *   <li>{@code -Drowan.fuzz.seed=2} makes other inputs.
+ *   <li>{@code -Drowan.fuzz.input=FILE} reads only the input that a failure named.
+ * </ul>
  */
 public abstract class FuzzContract {
-  private static final Duration USUAL = Duration.ofMillis(600);
-
   /** An input that takes longer never ends. */
   private static final Duration HANGING = Duration.ofSeconds(20);
 
@@ -66,44 +64,15 @@ public abstract class FuzzContract {
 
   @Test
   void everyInputIsReadOrRefused() throws Exception {
-    AtomicLong seed = new AtomicLong(Long.getLong("rowan.fuzz.seed", 1));
-    long nanos = Duration.ofSeconds(Integer.getInteger("rowan.fuzz.seconds", 0)).toNanos();
-    Mutator mutator = new Mutator(samples(), tokens());
-    long end = System.nanoTime() + Math.max(nanos, USUAL.toNanos());
-    FutureTask<Void> all =
-        new FutureTask<>(() -> {
-          do {
-            check(mutator.input(seed.get()), seed.get());
-            seed.incrementAndGet();
-          } while (System.nanoTime() < end);
-          return null;
-        });
-    Thread thread = Thread.ofPlatform().daemon().name("fuzz").start(all);
-    long before = -1;
-    while (!thread.join(HANGING)) {
-      if (seed.get() == before) {
-        AssertionError hanging = new AssertionError(failure(mutator.input(before), before));
-        hanging.setStackTrace(thread.getStackTrace());
-        throw hanging;
-      }
-      before = seed.get();
+    JazzerRun jazzer = new JazzerRun(this, HANGING);
+    String input = System.getProperty("rowan.fuzz.input");
+    if (input == null) {
+      int seconds = Integer.parseInt(System.getProperty("rowan.fuzz.seconds", "0"));
+      int seed = Integer.parseUnsignedInt(System.getProperty("rowan.fuzz.seed", "1"));
+      jazzer.fuzz(seed, Duration.ofSeconds(seconds));
+    } else {
+      jazzer.repeat(Path.of(input));
     }
-    all.get();
-  }
-
-  private void check(byte[] input, long seed) {
-    try {
-      check(input);
-    } catch (Exception | Error e) {
-      throw new AssertionError(failure(input, seed), e);
-    }
-  }
-
-  private static String failure(byte[] input, long seed) {
-    return "repeat it with -Drowan.fuzz.seed="
-        + seed
-        + "; the input is "
-        + Base64.getEncoder().encodeToString(input);
   }
 
   /** Parses an input again if it took much memory, because the first run also loads classes. */

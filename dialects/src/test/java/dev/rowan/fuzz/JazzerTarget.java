@@ -1,30 +1,19 @@
 package dev.rowan.fuzz;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-
-/**
- * Lets Jazzer run a target with coverage feedback, from compiled classes:
- *
- * <pre>
- * java -cp jazzer.jar:… -Drowan.fuzz.target=dev.rowan.pem.PemFuzzTest
- *     com.code_intelligence.jazzer.Jazzer --target_class=dev.rowan.fuzz.JazzerTarget
- *     --instrumentation_includes='dev.rowan.**' corpus
- * </pre>
- *
- * <p>{@link #main} writes the target's samples into a folder, from which Jazzer begins.
- */
+/** The entry point in Jazzer's process: passes each input to a {@link FuzzContract}. */
 public final class JazzerTarget {
+  /** The system property that names the contract's class. */
+  static final String PROPERTY = "rowan.fuzz.target";
+
   private static final FuzzContract TARGET = target();
 
   private JazzerTarget() {}
 
   private static FuzzContract target() {
     try {
-      var made = Class.forName(System.getProperty("rowan.fuzz.target")).getDeclaredConstructor();
-      made.setAccessible(true);
-      return (FuzzContract) made.newInstance();
+      var constructor = Class.forName(System.getProperty(PROPERTY)).getDeclaredConstructor();
+      constructor.setAccessible(true);
+      return (FuzzContract) constructor.newInstance();
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
@@ -33,13 +22,5 @@ public final class JazzerTarget {
   /** Jazzer calls it by this name. */
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
     TARGET.check(input);
-  }
-
-  public static void main(String[] args) throws Exception {
-    Path folder = Files.createDirectories(Path.of(args[0]));
-    List<byte[]> samples = TARGET.samples();
-    for (int i = 0; i < samples.size(); i++) {
-      Files.write(folder.resolve("sample" + i), samples.get(i));
-    }
   }
 }

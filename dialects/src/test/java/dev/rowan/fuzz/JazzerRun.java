@@ -1,0 +1,195 @@
+package dev.rowan.fuzz;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs Jazzer on one target, in a JVM of its own: Jazzer fuzzes only one target in a process, and
+ * its agent would change the classes of other tests. It writes only to {@code target/fuzz/CLASS}.
+ *
+ * <p>Only a long run is guided by coverage, because the agent takes about 6 s of CPU to start.
+ */
+final class JazzerRun {
+  /** Inputs of a short run. A number, unlike a time, gives the same inputs on every machine. */
+  private static final int INPUTS = 500;
+
+  /** Where Jazzer's log begins to describe an exception or a timeout. */
+  private static final Pattern FINDING = Pattern.compile("== Java Exception|ALARM: ");
+
+  private static final Pattern WRITTEN = Pattern.compile("Test unit written to (.+)");
+
+  private static final List<String> GUIDED =
+      List.of(
+          "--instrumentation_includes=dev.rowan.**",
+          "--instrumentation_excludes=dev.rowan.proto.**",
+          "--custom_hook_includes=dev.rowan.**",
+          "--custom_hook_excludes=dev.rowan.proto.**",
+          // Options and URLs may name any file.
+          "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal");
+
+  private final FuzzContract target;
+  private final Duration timeout;
+  private final Path folder;
+
+  /** Takes the time in which the target must read one input, in whole seconds. */
+  JazzerRun(FuzzContract target, Duration timeout) {
+    this.target = target;
+    this.timeout = timeout;
+    this.folder = Path.of("target", "fuzz", target.getClass().getSimpleName()).toAbsolutePath();
+  }
+
+  /** Fuzzes for a time. With a time of zero, it makes a short run. */
+  void fuzz(int seed, Duration time) throws Exception {
+    Path corpus = emptied("corpus");
+    List<byte[]> samples = new ArrayList<>(target.samples());
+    samples.addAll(keptInputs());
+    for (int i = 0; i < samples.size(); i++) {
+      Files.write(corpus.resolve("sample-" + i), samples.get(i));
+    }
+    List<String> arguments = new ArrayList<>();
+    arguments.add("-seed=" + Integer.toUnsignedString(seed));
+    arguments.add(time.isZero() ? "-runs=" + INPUTS : "-max_total_time=" + time.toSeconds());
+    // Keeps the samples that reach no new code. Without coverage, that is all of them.
+    arguments.add("-keep_seed=1");
+    // Reading the corpus again every second would make the inputs depend on the clock.
+    arguments.add("-reload=0");
+    if (!target.tokens().isEmpty()) {
+      arguments.add("-dict=" + dictionary());
+    }
+    arguments.add(corpus.toString());
+    run(!time.isZero(), arguments);
+  }
+
+  /** Reads one input, within the same limits. */
+  void repeat(Path input) throws Exception {
+    run(false, List.of(input.toAbsolutePath().toString()));
+  }
+
+  /** Returns the inputs that once failed: the resources in the folder {@code CLASSInputs}. */
+  private List<byte[]> keptInputs() throws IOException, URISyntaxException {
+    URL kept = target.getClass().getResource(target.getClass().getSimpleName() + "Inputs");
+    List<byte[]> inputs = new ArrayList<>();
+    if (kept != null) {
+      for (Path file : files(Path.of(kept.toURI()))) {
+        inputs.add(Files.readAllBytes(file));
+      }
+    }
+    return inputs;
+  }
+
+  /** Writes the target's tokens in libFuzzer's format. */
+  private Path dictionary() throws IOException {
+    HexFormat escaped = HexFormat.of().withPrefix("\\x");
+    Stream<String> lines =
+        target.tokens().stream().map(token -> '"' + escaped.formatHex(token.getBytes(UTF_8)) + '"');
+    return Files.write(folder.resolve("tokens"), lines.toList());
+  }
+
+  private void run(boolean guided, List<String> arguments)
+      throws IOException, InterruptedException {
+    Path work = emptied("work");
+    Path log = folder.resolve("jazzer.log");
+    Process jazzer =
+        new ProcessBuilder(command(work, guided, arguments))
+            .directory(work.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      if (jazzer.waitFor() != 0) {
+        throw new AssertionError(failure(new String(Files.readAllBytes(log), UTF_8)));
+      }
+    } finally {
+      jazzer.destroyForcibly();
+    }
+  }
+
+  private List<String> command(Path work, boolean guided, List<String> arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(
+        List.of(
+            // A short run ends before the optimising compiler pays off.
+            "-XX:TieredStopAtLevel=" + (guided ? 4 : 1),
+            "-XX:+UseSerialGC",
+            "-Xmn32m",
+            "-XX:-OmitStackTraceInFastThrow",
+            "-XX:+EnableDynamicAgentLoading",
+            "-Djdk.attach.allowAttachSelf=true",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
+            "-Dio.netty.jfr.enabled=false",
+            "-Djava.io.tmpdir=" + work,
+            "-D" + JazzerTarget.PROPERTY + "=" + target.getClass().getName(),
+            "-cp",
+            classPath(),
+            "com.code_intelligence.jazzer.Jazzer",
+            "--target_class=" + JazzerTarget.class.getName(),
+            "-timeout=" + timeout.toSeconds(),
+            "-artifact_prefix=" + folder + File.separator));
+    command.addAll(guided ? GUIDED : List.of("--nohooks"));
+    command.addAll(arguments);
+    return command;
+  }
+
+  /** Leaves Bouncy Castle out: Jazzer would open its signed jars, which takes half a second. */
+  private static String classPath() {
+    return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+        .filter(entry -> !entry.contains("bouncycastle"))
+        .collect(Collectors.joining(File.pathSeparator));
+  }
+
+  private String failure(String log) throws IOException {
+    Matcher finding = FINDING.matcher(log);
+    String report = finding.find() ? log.substring(finding.start()) : log;
+    Matcher written = WRITTEN.matcher(report);
+    if (!written.find()) {
+      return "Jazzer failed:\n" + report;
+    }
+    Path input = Path.of(written.group(1));
+    return """
+    repeat it with ./mvnw test -Dtest=%s -Dsurefire.failIfNoSpecifiedTests=false -Drowan.fuzz.input=%s
+    %s
+    The input in Base64: %s\
+    """
+        .formatted(
+            target.getClass().getSimpleName(),
+            input,
+            report,
+            Base64.getEncoder().encodeToString(Files.readAllBytes(input)));
+  }
+
+  private Path emptied(String name) throws IOException {
+    Path emptied = folder.resolve(name);
+    if (Files.exists(emptied)) {
+      try (Stream<Path> all = Files.walk(emptied)) {
+        for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
+        }
+      }
+    }
+    return Files.createDirectories(emptied);
+  }
+
+  private static List<Path> files(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.sorted().toList();
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package dev.rowan.fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+
+/** A short run finds each kind of fault, and names the input. */
+class JazzerRunTest {
+  private static final Duration PATIENT = Duration.ofSeconds(20);
+
+  @Test
+  void undocumentedErrorIsFoundByMutationAndRepeated() {
+    JazzerRun jazzer = new JazzerRun(new Throwing(), PATIENT);
+
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+
+    assertThat(failure).hasMessageContaining("IllegalStateException: planted");
+    Path input = input(failure);
+    assertThat(input).content(StandardCharsets.ISO_8859_1).contains("token");
+    assertThatThrownBy(() -> jazzer.repeat(input))
+        .hasMessageContaining("IllegalStateException: planted");
+  }
+
+  @Test
+  void keptInputIsReadAgainWithinTheLimitOnMemory() {
+    JazzerRun jazzer = new JazzerRun(new Greedy(), PATIENT);
+
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+
+    assertThat(failure).hasMessageContaining("of memory");
+    assertThat(input(failure)).hasContent("an input that once failed");
+  }
+
+  @Test
+  void inputThatNeverEndsIsNamedWithItsStack() {
+    JazzerRun jazzer = new JazzerRun(new Hanging(), Duration.ofSeconds(1));
+
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+
+    assertThat(failure).hasMessageContainingAll("timeout", "Hanging.read");
+    assertThat(input(failure)).exists();
+  }
+
+  private static Path input(Throwable failure) {
+    String option = "-Drowan.fuzz.input=";
+    String advice = String.valueOf(failure.getMessage()).lines().findFirst().orElseThrow();
+    assertThat(advice).contains(option);
+    return Path.of(advice.substring(advice.indexOf(option) + option.length()));
+  }
+
+  /** Fails for a token that no sample contains. */
+  private static final class Throwing extends FuzzContract {
+    @Override
+    protected List<String> tokens() {
+      return List.of("token");
+    }
+
+    @Override
+    protected void read(byte[] input) {
+      if (new String(input, StandardCharsets.ISO_8859_1).contains("token")) {
+        throw new IllegalStateException("planted");
+      }
+    }
+  }
+
+  /** Allocates much for the file in the resource folder {@code GreedyInputs}. */
+  private static final class Greedy extends FuzzContract {
+    @Override
+    protected void read(byte[] input) {
+      if (new String(input, StandardCharsets.ISO_8859_1).contains("once failed")) {
+        var _ = " ".repeat(20 << 20);
+      }
+    }
+  }
+
+  private static final class Hanging extends FuzzContract {
+    @Override
+    protected void read(byte[] input) {
+      while (input.length > 0) {
+        LockSupport.park();
+      }
+    }
+  }
+}
