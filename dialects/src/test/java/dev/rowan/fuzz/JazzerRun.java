@@ -40,8 +40,10 @@ final class JazzerRun {
           "--instrumentation_excludes=dev.rowan.proto.**",
           "--custom_hook_includes=dev.rowan.**",
           "--custom_hook_excludes=dev.rowan.proto.**",
-          // Options and URLs may name any file.
-          "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal");
+          // Options may name any file. The hooks in regular expressions exceed the limit on memory.
+          "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal"
+              + File.pathSeparator
+              + "com.code_intelligence.jazzer.sanitizers.RegexRoadblocks");
 
   private final FuzzContract target;
   private final Duration timeout;
