@@ -94,7 +94,7 @@
                 <argument>${project.version}</argument>
                 <argument>${project.build.outputTimestamp}</argument>
                 <argument>${settings.localRepository}/.cache/rowan-packaging</argument>
-                <argument>${skipTests}</argument>
+                <argument>${rowan.full}</argument>
               </arguments>
             </configuration>
           </execution>

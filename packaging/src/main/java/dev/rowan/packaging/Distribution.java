@@ -11,7 +11,6 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 
@@ -40,15 +39,13 @@ record Distribution(Path folder) {
     }
     copyTree(inputs.built().resolve("licenses"), Files.createDirectory(folder.resolve("licenses")));
     Files.copy(inputs.license(), folder.resolve("LICENSE"));
-    runtime(inputs, lib);
+    runtime(lib);
     Files.writeString(folder.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
     // The cache is valid only for jars with the times that they have now.
     setTimes(inputs.time());
-    if (inputs.machine().isHere()) {
-      for (String kind : KINDS) {
-        train(kind);
-      }
+    for (String kind : KINDS) {
+      train(kind);
     }
     setTimes(inputs.time());
   }
@@ -74,18 +71,12 @@ record Distribution(Path folder) {
     }
   }
 
-  private void runtime(Inputs inputs, Path lib) throws IOException, InterruptedException {
+  private void runtime(Path lib) throws IOException {
     List<Path> jars;
     try (Stream<Path> files = Files.list(lib)) {
       jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
     }
-    Set<String> modules = RuntimeImage.modules(jars);
-    Path runtime = folder.resolve("runtime");
-    if (inputs.machine().isHere()) {
-      RuntimeImage.make(modules, runtime);
-    } else {
-      PublishedRuntime.make(inputs.machine(), modules, inputs.downloads(), runtime);
-    }
+    RuntimeImage.make(RuntimeImage.modules(jars), folder.resolve("runtime"));
   }
 
   /** Describes the runtime, with the version from its release file. */
@@ -100,8 +91,7 @@ record Distribution(Path folder) {
   }
 
   private void manual(Inputs inputs) throws IOException, InterruptedException {
-    // The build's own JVM prints the help, because the distribution's may be for another machine.
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String java = folder.resolve("runtime/bin/java").toString();
     String help =
         Command.run(folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.Main", "--help"));
     String date = inputs.time().atZone(ZoneOffset.UTC).toLocalDate().toString();

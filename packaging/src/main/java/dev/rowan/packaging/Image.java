@@ -47,9 +47,7 @@ record Image(Distribution distribution, Path work) {
 
   private List<Entry> system(Inputs inputs) throws IOException, InterruptedException {
     SystemLibraries libraries = SystemLibraries.of(inputs.machine(), inputs.downloads(), work);
-    if (inputs.machine().isHere()) {
-      libraries.check(distribution.folder());
-    }
+    libraries.check(distribution.folder());
     List<Entry> entries = new ArrayList<>(libraries.entries());
     for (String folder : List.of("bin", "etc", "opt", "var", "var/lib")) {
       entries.add(Entry.Folder.of(folder));
@@ -107,6 +105,8 @@ record Image(Distribution distribution, Path work) {
             "build",
             "-trimpath",
             "-buildvcs=false",
+            // As in the tests' builds, which share Go's cache with this one.
+            "-gcflags=all=-dwarf=0",
             "-ldflags=-s -w -buildid=",
             "-o",
             program.toString(),

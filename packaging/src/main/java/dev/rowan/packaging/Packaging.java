@@ -12,48 +12,49 @@ import java.util.stream.Stream;
 
 /** Builds the packages whose inputs have changed. */
 final class Packaging {
-  private Packaging() {}
+  private final boolean allRequired;
+
+  private Packaging(boolean allRequired) {
+    this.allRequired = allRequired;
+  }
 
   /**
-   * Builds the packages for all architectures.
+   * Builds the packages for this machine's architecture.
    *
    * @param args the project's folder and version, the modification time of all files, a folder for
-   *     downloads, and whether tests are skipped, which need an emulator
+   *     downloads, and whether a package that can't be built fails the build
    */
   public static void main(String[] args) throws IOException, InterruptedException {
     Path project = Path.of(args[0]).toAbsolutePath().normalize();
     Path module = project.resolve("packaging");
     Path target = module.resolve("target");
-    if (Machine.here().isEmpty()) {
-      skip("packages are made on Linux with glibc, on amd64 and arm64: none is made here");
+    Packaging packaging =
+        new Packaging(Boolean.parseBoolean(args[4]) || "true".equals(System.getenv("CI")));
+    Machine machine = Machine.here().orElse(null);
+    if (machine == null) {
+      packaging.skip(
+          "packages are made on Linux with glibc, on amd64 and arm64: none is made here");
       return;
     }
-    Downloads downloads = new Downloads(Path.of(args[3]));
-    String go = goVersion();
-    for (Machine machine : Machine.values()) {
-      Inputs inputs =
-          new Inputs(
-              project.resolve("shim/target/dist"),
-              module.resolve("src/main/dist"),
-              module.resolve("tools"),
-              project.resolve("LICENSE"),
-              target.resolve("bom.json"),
-              args[1],
-              Instant.parse(args[2]),
-              machine,
-              downloads);
-      try {
-        make(inputs, go, target);
-        if (!machine.isHere() && !Boolean.parseBoolean(args[4])) {
-          Emulator.get(machine, downloads, target);
-        }
-      } catch (Downloads.Unreachable e) {
-        skip("not all is made for " + machine.name + ": " + e.getMessage());
-      }
+    Inputs inputs =
+        new Inputs(
+            project.resolve("shim/target/dist"),
+            module.resolve("src/main/dist"),
+            module.resolve("tools"),
+            project.resolve("LICENSE"),
+            target.resolve("bom.json"),
+            args[1],
+            Instant.parse(args[2]),
+            machine,
+            new Downloads(Path.of(args[3])));
+    try {
+      packaging.make(inputs, goVersion(), target);
+    } catch (Downloads.Unreachable e) {
+      packaging.skip("no image is made: " + e.getMessage());
     }
   }
 
-  private static void make(Inputs inputs, String go, Path target)
+  private void make(Inputs inputs, String go, Path target)
       throws IOException, InterruptedException {
     String name = "rowan-" + inputs.version() + "-linux-" + inputs.machine().name;
     String digest = inputs.digest(target.resolve("classes"));
@@ -90,9 +91,9 @@ final class Packaging {
     return made.resolveSibling(made.getFileName() + ".made");
   }
 
-  /** Reports a package that can't be built. With {@code CI=true}, that fails the build. */
-  private static void skip(String problem) {
-    if ("true".equals(System.getenv("CI"))) {
+  /** Reports a package that can't be built. With -Pfull or CI=true, that fails the build. */
+  private void skip(String problem) {
+    if (allRequired) {
       throw new IllegalStateException(problem);
     }
     System.err.println(problem);

@@ -11,6 +11,8 @@ class ToolsTest {
   @Test
   void itsOwnTestsPass() throws IOException, InterruptedException {
     Command.run(
-        Path.of("tools"), Map.of("CGO_ENABLED", "0"), List.of("go", "test", "-vet=all", "."));
+        Path.of("tools"),
+        Map.of("CGO_ENABLED", "0"),
+        List.of("go", "test", "-trimpath", "-gcflags=all=-dwarf=0", "-vet=all", "."));
   }
 }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,7 +84,9 @@ final class ImageIT {
    */
   private static List<String> containedWith(String volume, String variables, String... command)
       throws IOException {
-    Assumptions.assumeTrue(MAY_MOUNT, "this user may not mount and change the root");
+    if (!MAY_MOUNT) {
+      throw new IllegalStateException("running the image needs root, with the right to mount");
+    }
     List<String> all =
         new ArrayList<>(
             List.of(

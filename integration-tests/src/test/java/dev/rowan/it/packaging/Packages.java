@@ -29,29 +29,9 @@ final class Packages {
     return find("-linux-" + machine() + "-image.tar");
   }
 
-  /** The image for machines of the kind that this isn't. */
-  static Path othersImage() {
-    return find("-linux-" + other() + "-image.tar");
-  }
-
-  /** The distribution for them. */
-  static Path othersDistribution() {
-    return find("-linux-" + other() + ".tar.gz");
-  }
-
-  /** What runs their programs here. */
-  static Path emulator() {
-    return find(other().equals("arm64") ? "qemu-aarch64" : "qemu-x86_64");
-  }
-
   /** This machine's name in packages. */
   static String machine() {
     return System.getProperty("os.arch", "").equals("aarch64") ? "arm64" : "amd64";
-  }
-
-  /** Their name in packages. */
-  static String other() {
-    return machine().equals("amd64") ? "arm64" : "amd64";
   }
 
   private static Path find(String end) {
