@@ -541,6 +541,31 @@
         <integration.tests>**/*IT</integration.tests>
         <rowan.full>true</rowan.full>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Go compiles in the background. A test waits for the program that it needs. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>go-programs</id>
+                <inherited>false</inherited>
+                <phase>validate</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>nice</executable>
+                  <commandlineArgs>-n 19 integration-tests/go/build</commandlineArgs>
+                  <async>true</async>
+                  <skip>${skipTests}</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- With full: leaves out the tests of a plain verify, which CI has run by then. -->

@@ -92,8 +92,8 @@
           <!-- Most tests wait for servers. Each JVM has ports of its own, see Ports. -->
           <forkCount>3</forkCount>
           <reuseForks>true</reuseForks>
-          <!-- The chart's and the clients' suites take longest, so they begin first. -->
-          <runOrder>alphabetical</runOrder>
+          <!-- The suites of snapshots take longest. Those of clients and the chart need the last Go programs. -->
+          <runOrder>reversealphabetical</runOrder>
           <environmentVariables>
             <!-- Of the servers. Their second compiler would take half of the processors' time, for
               what ends before that pays. Suites that look for races use it, see Rowan.OPTIMISED. -->
@@ -104,8 +104,6 @@
             <rowan.dist>${project.basedir}/../shim/target/dist</rowan.dist>
             <!-- Where the packages are that users install. -->
             <rowan.packages>${project.basedir}/../packaging/target</rowan.packages>
-            <rowan.go.module>${project.basedir}/go</rowan.go.module>
-            <rowan.go.bin>${project.build.directory}/go-bin</rowan.go.bin>
             <rowan.servers>${project.build.directory}/servers</rowan.servers>
             <!-- As in jvm.options, for tests that stand in for a server or run a command's code. -->
             <jdk.tls.server.disableExtensions>server_name</jdk.tls.server.disableExtensions>
