@@ -6,13 +6,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Rowan's launcher script, as users start Rowan by it. In the repository it would build, below the
@@ -85,7 +88,11 @@ public final class Launcher {
                     FOLDERS.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             FileLock _ = channel.lock()) {
           Path folder = FOLDERS.resolve(Long.toString(built()));
-          return Files.exists(folder) ? folder.resolve("rowan") : fill(folder);
+          if (!Files.exists(folder)) {
+            fill(folder);
+          }
+          train(folder);
+          return folder.resolve("rowan");
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -103,7 +110,7 @@ public final class Launcher {
       return newest;
     }
 
-    private static Path fill(Path folder) throws IOException {
+    private static void fill(Path folder) throws IOException {
       Path root = DIST.resolve("../../..").normalize();
       Path filling = Files.createTempDirectory(FOLDERS, "filling");
       Path copy = Files.createDirectories(filling.resolve("shim/target/dist"));
@@ -119,14 +126,36 @@ public final class Launcher {
       Files.copy(
           root.resolve("rowan"), filling.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
       Files.move(filling, folder, StandardCopyOption.ATOMIC_MOVE);
-      prepare(folder, "--version");
-      prepare(folder, "--version", "--initial-cluster=");
-      return folder.resolve("rowan");
     }
 
     /**
-     * What the first start of each kind does for later ones: no test's server is to wait for it.
+     * Trains the missing class caches, so that no test's server waits for that. The quick tests
+     * start too few members of quorums to gain from a cache for them.
      */
+    private static void train(Path folder) throws IOException {
+      Path dist = folder.resolve("shim/target/dist");
+      if (cache(dist, "alone-*.aot").isEmpty()) {
+        prepare(folder, "--version");
+      }
+      String alone = cache(dist, "alone-*.aot").orElseThrow(() -> new IOException("see " + dist));
+      Path quorum = dist.resolve(alone.replace("alone-", "quorum-"));
+      Path leftOut = Path.of(quorum + ".failed");
+      if (!Boolean.getBoolean("rowan.full")) {
+        Files.writeString(leftOut, "");
+      } else if (!Files.exists(quorum)) {
+        Files.deleteIfExists(leftOut);
+        prepare(folder, "--version", "--initial-cluster=");
+      }
+    }
+
+    private static Optional<String> cache(Path dist, String glob) throws IOException {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(dist, glob)) {
+        return StreamSupport.stream(files.spliterator(), false)
+            .map(file -> file.getFileName().toString())
+            .findAny();
+      }
+    }
+
     private static void prepare(Path folder, String... arguments) throws IOException {
       List<String> command = new ArrayList<>(List.of(folder.resolve("rowan").toString()));
       command.addAll(List.of(arguments));
