@@ -22,7 +22,12 @@ void main(String[] reports) throws Exception {
               .formatted(
                   test.getAttribute("classname"),
                   test.getAttribute("name"),
-                  reason.strip().lines().findFirst().orElse("no reason")));
+                  reason
+                      .strip()
+                      .replaceFirst("^[\\w.]+Exception: ", "")
+                      .lines()
+                      .findFirst()
+                      .orElse("no reason")));
     }
     tests += suite.getElementsByTagName("testcase").getLength();
     skipped += skips.getLength();

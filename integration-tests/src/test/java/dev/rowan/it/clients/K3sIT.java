@@ -20,14 +20,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * K3s reaches its datastore through kine's packages. Building them takes minutes, so only where it
- * is asked for.
- */
-@EnabledIfSystemProperty(named = "rowan.k3s", matches = "true")
+/** K3s reaches its datastore through kine's packages. */
 final class K3sIT {
   @TempDir Path files;
 

@@ -26,15 +26,16 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
   }
 
   /** Starts one of another version. */
-  static KubeApiserver start(GoProgram version, Server store) throws IOException {
+  static KubeApiserver start(GoProgram version, Server store, String... flags) throws IOException {
     Path folder = Files.createDirectory(store.folder().resolve("kubernetes"));
     Program prepared = kubecheck(folder, "prepare");
     if (prepared.status() != 0) {
       throw new IOException(prepared.output());
     }
     int port = Ports.free();
-    ServerProcess process =
-        ServerProcess.start(command(version, store, folder, port), folder.resolve("log"));
+    List<String> command = new ArrayList<>(command(version, store, folder, port));
+    command.addAll(List.of(flags));
+    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
     return new KubeApiserver(process, folder, port);
   }
 

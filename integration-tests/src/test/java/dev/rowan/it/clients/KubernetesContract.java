@@ -3,7 +3,6 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rowan.it.GoProgram;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import java.io.IOException;
@@ -21,19 +20,22 @@ abstract class KubernetesContract {
   /** Starts a server over an empty store. */
   abstract Server start();
 
-  /** The kube-apiserver. */
-  GoProgram version() {
-    return GoProgram.KUBE_APISERVER;
+  KubeApiserver startApiserver(Server store) throws IOException {
+    return KubeApiserver.start(store);
+  }
+
+  boolean shouldStreamLists() {
+    return true;
   }
 
   @Test
   void kubernetesRunsOnRowanThroughItsDeath() throws IOException {
     try (Server server = start();
-        KubeApiserver apiserver = KubeApiserver.start(version(), server)) {
+        KubeApiserver apiserver = startApiserver(server)) {
       assertOk(apiserver.check("basics", "-event-ttl", KubeApiserver.EVENT_TTL));
       assertOk(throughRestart(server, apiserver));
       assertThat(apiserver.process().isAlive()).isTrue();
-      assertThat(streamsLists(server)).isEqualTo(version() == GoProgram.KUBE_APISERVER);
+      assertThat(streamsLists(server)).isEqualTo(shouldStreamLists());
     }
   }
 

@@ -3,10 +3,12 @@ package dev.rowan.it.clients;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import java.io.IOException;
 
-/** Kubernetes 1.36; building it takes minutes, so only where it is asked for. */
-@EnabledIfSystemProperty(named = "rowan.kubernetes.previous", matches = "true")
+/**
+ * Kubernetes 1.36, which reads lists in pages. Today's kube-apiserver emulates it; {@code
+ * -Drowan.kubernetes.previous=true} builds and runs the real one.
+ */
 final class PreviousKubernetesIT extends KubernetesContract {
   @Override
   Server start() {
@@ -14,7 +16,14 @@ final class PreviousKubernetesIT extends KubernetesContract {
   }
 
   @Override
-  GoProgram version() {
-    return GoProgram.KUBE_APISERVER_1_36;
+  KubeApiserver startApiserver(Server store) throws IOException {
+    return Boolean.getBoolean("rowan.kubernetes.previous")
+        ? KubeApiserver.start(GoProgram.KUBE_APISERVER_1_36, store)
+        : KubeApiserver.start(GoProgram.KUBE_APISERVER, store, "--emulated-version=1.36");
+  }
+
+  @Override
+  boolean shouldStreamLists() {
+    return false;
   }
 }

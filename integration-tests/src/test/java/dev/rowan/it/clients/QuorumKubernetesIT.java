@@ -2,10 +2,8 @@ package dev.rowan.it.clients;
 
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** A follower of a quorum of three; takes minutes, so only where it is asked for. */
-@EnabledIfSystemProperty(named = "rowan.quorum.all", matches = "true")
+/** A follower of a quorum of three. */
 final class QuorumKubernetesIT extends KubernetesContract {
   private static final int MEMBERS = 3;
 

@@ -4,13 +4,8 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/**
- * Checks that a follower of three etcd members gives the recorded answers. Run it after you change
- * a case.
- */
-@EnabledIfSystemProperty(named = "rowan.etcd.all", matches = "true")
+/** Checks that a follower of three etcd members gives the recorded answers. */
 final class EtcdQuorumConformanceIT extends ConformanceContract {
   private static final int MEMBERS = 3;
 

@@ -6,10 +6,11 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Rowan over PostgreSQL behind a PgBouncer in transaction mode. */
-@EnabledIfSystemProperty(named = "rowan.pgbouncer.all", matches = "true")
+/**
+ * Rowan over PostgreSQL behind a PgBouncer in transaction mode. {@code -Drowan.pgbouncer.all=true}
+ * adds the cases that need a new store each.
+ */
 final class PgBouncerConformanceIT extends ConformanceContract {
   private static final int POOL = 4;
 
@@ -28,5 +29,10 @@ final class PgBouncerConformanceIT extends ConformanceContract {
   @Override
   protected Server startSubject(String... flags) {
     return Rowan.over(bouncer.endpoint(PostgresServer.shared().newDatabase()), flags);
+  }
+
+  @Override
+  protected boolean withFreshStores() {
+    return Boolean.getBoolean("rowan.pgbouncer.all");
   }
 }

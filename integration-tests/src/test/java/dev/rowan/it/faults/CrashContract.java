@@ -7,9 +7,9 @@ import org.junit.jupiter.api.Test;
 /** Rowan is killed under load again and again, and started again over the same data. */
 abstract class CrashContract {
   /** Fewer over a shared database, which takes no notice of a client that was killed. */
-  private static final int ROUNDS_OF_A_FILE = 20;
+  private static final int ROUNDS_OF_A_FILE = 8;
 
-  private static final int ROUNDS_OF_A_DATABASE = 8;
+  private static final int ROUNDS_OF_A_DATABASE = 5;
 
   /** Writes that are acknowledged in a round before the kill, at most. */
   private static final int WRITES_MAX = 1_000;

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class HistoryContract {
   private static final @Nullable Long SEED = Long.getLong("rowan.seed");
-  private static final int HISTORIES = Integer.getInteger("rowan.histories", 20);
   private static final int STEPS = Integer.getInteger("rowan.steps", 200);
 
   private @Nullable Pair shared;
@@ -31,10 +30,19 @@ public abstract class HistoryContract {
   /** Starts the server under test, empty. */
   protected abstract Server startSubject();
 
+  /** How many histories run, unless {@code -Drowan.histories} asks for more. */
+  protected int usualHistories() {
+    return 20;
+  }
+
+  private int histories() {
+    return SEED == null ? Math.max(usualHistories(), Integer.getInteger("rowan.histories", 0)) : 1;
+  }
+
   @TestFactory
   Stream<DynamicTest> everyAnswerEqualsEtcds() {
     long first = SEED == null ? System.nanoTime() : SEED;
-    return IntStream.range(0, SEED == null ? HISTORIES : 1)
+    return IntStream.range(0, histories())
         .mapToObj(i -> first + i)
         .map(seed -> DynamicTest.dynamicTest("-Drowan.seed=" + seed, () -> run(seed)));
   }
@@ -45,9 +53,7 @@ public abstract class HistoryContract {
       shared.close();
       shared = null;
     }
-    assertThat(compared)
-        .as("histories that etcd survived")
-        .isGreaterThan(SEED == null ? HISTORIES / 2 : 0);
+    assertThat(compared).as("histories that etcd survived").isGreaterThan(histories() / 2);
   }
 
   /** A pair that has differed is replaced: the next history must start with equal sides. */

@@ -21,10 +21,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Those who do not lead: who watches at them misses nothing, and who was away catches up. */
-@EnabledIfSystemProperty(named = "rowan.quorum.all", matches = "true")
 final class QuorumFollowersIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 

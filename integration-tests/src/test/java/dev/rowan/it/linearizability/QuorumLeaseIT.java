@@ -14,13 +14,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * L-8: no lease ends early while the members of a quorum fail, lose each other or have wrong
  * clocks; and each ends. {@code -Drowan.linearizability.seconds} sets for how long.
  */
-@EnabledIfSystemProperty(named = "rowan.quorum.all", matches = "true")
 final class QuorumLeaseIT {
   private static final int LESSEES = 6;
   private static final int USUAL_SECONDS = 15;

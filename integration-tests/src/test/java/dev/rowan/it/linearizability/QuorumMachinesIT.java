@@ -8,10 +8,8 @@ import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Three members of a quorum, whose clocks jump, and whose disks are slow. */
-@EnabledIfSystemProperty(named = "rowan.quorum.all", matches = "true")
 final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 

@@ -1,9 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-
 /** A quorum whose members are replaced one after the other, the one that leads too. */
-@EnabledIfSystemProperty(named = "rowan.quorum.all", matches = "true")
 final class QuorumMembersIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {
