@@ -137,8 +137,9 @@ public final class Launcher {
       if (cache(dist, "alone-*.aot").isEmpty()) {
         prepare(folder, "--version");
       }
-      String alone = cache(dist, "alone-*.aot").orElseThrow(() -> new IOException("see " + dist));
-      Path quorum = dist.resolve(alone.replace("alone-", "quorum-"));
+      // After a failed training, a marker has the cache's name.
+      String alone = cache(dist, "alone-*.aot*").orElseThrow();
+      Path quorum = dist.resolve(alone.replaceFirst("alone-(.*\\.aot).*", "quorum-$1"));
       Path leftOut = Path.of(quorum + ".failed");
       if (!Boolean.getBoolean("rowan.full")) {
         Files.writeString(leftOut, "");
