@@ -52,6 +52,8 @@ public final class PostgresServer implements DatabaseServer {
             "synchronous_commit=off",
             "full_page_writes=off",
             "wal_init_zero=off",
+            // Otherwise a worker visits the database of each finished test once a minute.
+            "autovacuum_naptime=1d",
             "max_connections=300");
   }
 
