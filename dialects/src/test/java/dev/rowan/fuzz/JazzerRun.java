@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class JazzerRun {
   /** Inputs of a short run. A number, unlike a time, gives the same inputs on every machine. */
-  private static final int INPUTS = 500;
+  private static final int INPUTS = 1_000;
 
   /** Where Jazzer's log begins to describe an exception or a timeout. */
   private static final Pattern FINDING = Pattern.compile("== Java Exception|ALARM: ");
@@ -150,10 +150,10 @@ final class JazzerRun {
     return command;
   }
 
-  /** Leaves Bouncy Castle out: Jazzer would open its signed jars, which takes half a second. */
+  /** Leaves out the signed jars of Bouncy Castle and bcrypt, which Jazzer is slow to open. */
   private static String classPath() {
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(entry -> !entry.contains("bouncycastle"))
+        .filter(entry -> !entry.contains("bouncycastle") && !entry.contains("/at/favre/"))
         .collect(Collectors.joining(File.pathSeparator));
   }
 
