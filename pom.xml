@@ -184,7 +184,7 @@
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-proto</artifactId>
+        <artifactId>ratis-server</artifactId>
         <version>${ratis.version}</version>
       </dependency>
       <dependency>

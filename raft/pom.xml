@@ -12,9 +12,8 @@
 
   <dependencies>
     <dependency>
-      <groupId>dev.rowan</groupId>
-      <artifactId>rowan-proto</artifactId>
-      <version>${project.version}</version>
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-server</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -47,12 +46,6 @@
       <artifactId>rowan-dialects</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Version 0.2 runs on it: its messages and files are read here. -->
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-proto</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

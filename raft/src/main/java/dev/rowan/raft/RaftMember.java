@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
  * A member of a cluster that agrees on one order of entries. {@code RaftMembers} opens it, and the
  * package's page shows how to use it.
  *
- * <p>Any thread. Only {@link #close} waits. The applier or the Raft thread completes the futures,
- * so their dependent stages must not wait.
+ * <p>Any thread. Only {@link #close} waits, and {@link #propose} for a moment while leadership
+ * changes. The applier or the Raft thread completes the futures, so their dependent stages must not
+ * wait.
  */
 public interface RaftMember extends AutoCloseable {
 

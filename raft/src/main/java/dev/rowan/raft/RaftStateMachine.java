@@ -9,7 +9,7 @@ import java.util.List;
  * The replicated state. Members keep it equal by applying the same entries in the same order, so an
  * entry's effect must depend on the state and the entry alone.
  *
- * <p><b>Order.</b> One thread, the applier, calls {@link #apply}, {@link #store}, {@link
+ * <p><b>Order.</b> One thread at a time, the applier, calls {@link #apply}, {@link #store}, {@link
  * #configured}, {@link #passed}, {@link #persist} and {@link #install}, in the order of the log and
  * without gaps: after {@link #applied} returned n, the next entry is n+1, or a later snapshot is
  * installed. Before the applier starts, the thread that opens the member may install a snapshot

@@ -1,6 +1,6 @@
 /**
- * One order of entries among several members, by the Raft algorithm. Entries are bytes without
- * meaning here.
+ * One order of entries among several members, by Apache Ratis. Entries are bytes without meaning
+ * here.
  *
  * <pre>{@code
  * RaftMember member = RaftMembers.open(config, new RaftStateMachine() {
@@ -16,15 +16,15 @@
  * member.readIndex().thenAccept(index -> whenApplied(index, reads));
  * }</pre>
  *
- * <p>This package has the types that the application uses. {@code consensus} has the algorithm,
- * {@code files} the member's folder, and {@code transport} the connections between members. {@code
- * member} puts them together.
+ * <p>This package has the types that the application uses. {@code ratis} adapts Ratis, {@code
+ * files} checks the member's folder, and {@code transport} has the connections between members.
+ * {@code member} puts them together.
  *
- * <p><b>A write.</b> {@link dev.rowan.raft.RaftMember#propose} appends the entry to the log, if
- * this member leads ({@code Proposals}, {@code Raft}). The {@code Leader} sends it to the others at
- * once, while {@code LogFiles} syncs it here. They sync it too. With a majority of disks the entry
- * is committed, and the leader reports that at once. On each member the {@code EntryApplier} gives
- * it to the state machine, and completes the proposal's future on the leader.
+ * <p><b>A write.</b> {@link dev.rowan.raft.RaftMember#propose} appends the entry to Ratis' log, if
+ * this member leads ({@code Proposals}, {@code Intake}). An {@code Appender} for each other member
+ * sends it at once, while Ratis syncs it here. The others sync it too. With a majority of disks,
+ * this member's among them, Ratis commits the entry. On each member the {@code Applier} gives it to
+ * the state machine, and completes the proposal's future on the leader.
  *
  * <p><b>At most once.</b> A proposal is appended once. So once an entry of a later term is applied,
  * every open proposal of an earlier one is known to be lost, and the application may propose it
@@ -48,7 +48,7 @@
  * <p><b>Older versions.</b> Members of version 0.1 can belong to the same quorum. As followers they
  * stream proposals to the leader, which takes them ({@code ProposalStreams}).
  *
- * <p><b>Threads.</b> {@code PeerThreads} makes them.
+ * <p><b>Threads.</b> {@code PeerThreads} makes ours. Ratis names its own after the member's id.
  */
 @NullMarked
 package dev.rowan.raft;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.raft.files.RaftFolder;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -143,5 +144,44 @@ class LateCopyTest {
   private static String filled(Cluster cluster) throws Exception {
     cluster.write("together");
     return "together";
+  }
+
+  /** Ratis would keep the old entries in the file that reaches beyond the copy. */
+  @Test
+  void entriesThatTheCopyContradictsLeaveTheLog() throws Exception {
+    RaftConfig.Limits oneFile = new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 1 << 20);
+    try (Cluster cluster = new Cluster(folder, oneFile, null).timing(Cluster.PATIENT).begin(3)) {
+      cluster.awaitSame(filled(cluster));
+      long alone = cluster.awaitLeader();
+      List<Long> others = cluster.open().stream().filter(id -> id != alone).toList();
+      others.forEach(cluster::close);
+      for (int i = 0; i < 300; i++) {
+        var _ = cluster.propose(alone, "lost" + i);
+      }
+      await().until(() -> logText(cluster.folder(alone)).contains("lost299"));
+      cluster.close(alone);
+      cluster.timing(Cluster.QUICK).limits(SHORT_LOG);
+      for (long other : others) {
+        cluster.open(other, RaftConfig.Start.NEW);
+      }
+      fill(cluster);
+
+      cluster.limits(oneFile).open(alone, RaftConfig.Start.NEW);
+      cluster.write("after");
+      cluster.awaitSame("after");
+
+      assertThat(cluster.ledger(alone).installs()).isOne();
+      assertThat(logText(cluster.folder(alone))).doesNotContain("lost");
+    }
+  }
+
+  private static String logText(Path folder) throws IOException {
+    StringBuilder text = new StringBuilder();
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.filter(each -> each.toString().contains("/log_")).toList()) {
+        text.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+      }
+    }
+    return text.toString();
   }
 }

@@ -30,7 +30,13 @@ public final class Logging {
   public static final Marker FATAL = MarkerFactory.getMarker("FATAL");
 
   private static final List<String> THIRD_PARTIES =
-      List.of("io.grpc", "io.netty", "org.flywaydb", "org.mariadb", "org.postgresql");
+      List.of(
+          "io.grpc",
+          "io.netty",
+          "org.apache.ratis",
+          "org.flywaydb",
+          "org.mariadb",
+          "org.postgresql");
 
   /**
    * Loggers whose warnings any client can cause, or that repeat others. The first logs a stack

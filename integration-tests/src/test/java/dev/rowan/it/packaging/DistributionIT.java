@@ -109,8 +109,8 @@ final class DistributionIT {
     assertThat(tree.resolve("systemd/rowan.service")).content().contains("ExecStart=/opt/rowan");
     assertThat(tree.resolve("sbom.json"))
         .content()
-        .contains("CycloneDX", "sqlite-jdbc", "protobuf-java")
-        .doesNotContain("commons-compress", "junit", "ratis");
+        .contains("CycloneDX", "sqlite-jdbc", "ratis-server")
+        .doesNotContain("commons-compress", "junit");
     try (Stream<Path> natives = Files.list(tree.resolve("lib/native"))) {
       assertThat(natives).hasSize(2);
     }

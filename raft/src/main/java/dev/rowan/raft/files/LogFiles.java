@@ -1,237 +1,190 @@
 package dev.rowan.raft.files;
 
-import dev.rowan.proto.raftpb.LogEntry;
-import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.consensus.Storage;
-import dev.rowan.raft.transport.PeerThreads;
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.RaftException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of the log, the term and the vote, as {@link RaftFolder} lists them.
+ * The files of Ratis' log. Ratis reads and writes them while it runs. This class checks and repairs
+ * them before, because Ratis would hang, fail without naming a file, or drop entries silently.
  *
- * <p>The thread {@code rowan-log} writes them. It takes all operations that wait, and then syncs
- * once for all of them.
+ * @param folder Ratis' folder {@code current}
  */
-public final class LogFiles implements Storage, AutoCloseable {
+public record LogFiles(Path folder) {
+  /** Most entries that share an fsync, and that a power failure can therefore tear. */
+  public static final int ENTRIES_PER_SYNC = 16;
+
   private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
 
-  /** Duration above which an fsync is logged. etcd's. */
-  private static final Duration SLOW = Duration.ofSeconds(1);
+  /** Lists the files in the order of their entries. */
+  List<SegmentFile> list() throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(folder)) {
+      return files
+          .map(SegmentFile::of)
+          .filter(Objects::nonNull)
+          .sorted(Comparator.comparingLong(SegmentFile::first))
+          .toList();
+    }
+  }
 
-  private static final Duration CLOSE_MAX = Duration.ofSeconds(10);
+  /** Checks that no file is missing. */
+  void checkNames(LogPosition applied) throws RaftException, IOException {
+    long next = Math.max(0, applied.index() + 1);
+    boolean first = true;
+    for (SegmentFile file : list()) {
+      if (first ? file.first() > next : file.first() != next) {
+        throw new RaftException.DamagedLog(
+            file.path(),
+            "entries from %d on are missing before it, and the state is at %d"
+                .formatted(next, applied.index()));
+      }
+      first = false;
+      next = file.last() + 1;
+    }
+  }
 
-  private final Path folder;
-  private final SegmentFiles segments;
-  private final Executor raft;
-  private final RaftMeasures measures;
-  private final Consumer<Throwable> failed;
-  private final Thread thread;
+  /** Reads all files, and cuts off a torn end. Changes nothing if a file is damaged. */
+  List<Segment> read(LogPosition applied) throws RaftException, IOException {
+    List<Segment> segments = new ArrayList<>();
+    for (SegmentFile file : list()) {
+      if (!file.open() || repair(file, applied)) {
+        Segment segment = Segment.read(file);
+        if (segment == null) {
+          throw damaged(file, file.read(), "");
+        }
+        segments.add(segment);
+      }
+    }
+    return segments;
+  }
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition added = lock.newCondition();
-
-  /** Guarded by the lock. */
-  private Deque<Operation> waiting = new ArrayDeque<>();
-
-  /** Guarded by the lock. */
-  private boolean closed;
-
-  /** A change of the files, or a task that waits for those before it. */
-  private sealed interface Operation {
-    record Append(List<LogEntry> entries) implements Operation {}
-
-    record Truncate(long from) implements Operation {}
-
-    record Vote(VoteFile file) implements Operation {}
-
-    record Members(LogEntry entry) implements Operation {}
-
-    record Purge(long through) implements Operation {}
-
-    record Reset(long index) implements Operation {}
-
-    record Sync(Runnable durable) implements Operation {}
+  /** Makes the newest file whole and durable. Deletes it and returns false if it has no entry. */
+  private static boolean repair(SegmentFile file, LogPosition applied)
+      throws RaftException, IOException {
+    SegmentFile.Content content = file.read();
+    if (content.damage() == SegmentFile.Damage.BROKEN) {
+      throw damaged(file, content, "");
+    }
+    if (content.damage() == SegmentFile.Damage.TORN) {
+      checkTorn(file, content, applied);
+    }
+    if (content.entries() == 0) {
+      Files.delete(file.path());
+      return false;
+    }
+    // Ratis takes each entry that it reads for durable. But a killed process may have left it in
+    // the file system's cache, and after a failed sync the kernel doesn't write it any more.
+    byte[] bytes = Files.readAllBytes(file.path());
+    DurableFiles.write(file.path(), ByteBuffer.wrap(bytes, 0, (int) content.bytes()));
+    return true;
   }
 
   /**
-   * @param raft runs what waits for a sync
-   * @param failed called once an operation failed; none after it is carried out
+   * A sector that a disk has lost looks like one that a power failure kept from being written. But
+   * only the last write can be torn, and this member has applied none of its entries.
    */
-  LogFiles(
-      Path folder,
-      SegmentFiles segments,
-      Executor raft,
-      RaftMeasures measures,
-      Consumer<Throwable> failed) {
-    this.folder = folder;
-    this.segments = segments;
-    this.raft = raft;
-    this.measures = measures;
-    this.failed = failed;
-    thread = PeerThreads.log().start(this::run);
+  private static void checkTorn(SegmentFile file, SegmentFile.Content content, LogPosition applied)
+      throws RaftException, IOException {
+    long broken = file.first() + content.entries();
+    long last = file.lastWholeAfter(content);
+    if (applied.index() >= broken) {
+      throw damaged(file, content, ", in entry %d, which was applied".formatted(broken));
+    }
+    if (last - broken >= ENTRIES_PER_SYNC) {
+      throw damaged(file, content, ", and %d entries follow".formatted(last - broken));
+    }
+    LOG.atWarn()
+        .addKeyValue("file", file.path())
+        .addKeyValue("byte", content.bytes())
+        .addKeyValue("entries", Math.max(0, last - broken) + 1)
+        .log("cut off the end of Raft's log, which a crash left unfinished");
   }
 
-  private void add(Operation operation) {
-    lock.lock();
-    try {
-      waiting.add(operation);
-      added.signal();
-    } finally {
-      lock.unlock();
+  private static RaftException.DamagedLog damaged(
+      SegmentFile file, SegmentFile.Content content, String more) {
+    return new RaftException.DamagedLog(
+        file.path(), "it is damaged at byte " + content.bytes() + more);
+  }
+
+  /**
+   * Deletes the files that a snapshot covers. There may be a gap behind them. If they end with
+   * another entry than the snapshot, the files behind them belong to that one.
+   */
+  void deleteThrough(LogPosition position) throws IOException {
+    List<SegmentFile> deleted = new ArrayList<>();
+    boolean replaced = false;
+    for (SegmentFile file : list()) {
+      boolean covered = !file.open() && file.last() <= position.index();
+      Segment segment = covered ? Segment.read(file) : null;
+      if (segment != null) {
+        MembersFile.keep(folder, segment);
+        replaced = file.last() == position.index() && segment.last().term() != position.term();
+      }
+      if (covered || replaced) {
+        deleted.add(file);
+      }
+    }
+    delete(deleted);
+  }
+
+  /** Deletes the newest file first: what was replaced is recognised by the file before it. */
+  void delete(List<SegmentFile> files) throws IOException {
+    for (SegmentFile file : files.reversed()) {
+      Files.deleteIfExists(file.path());
+    }
+    if (!files.isEmpty()) {
+      sync();
     }
   }
 
-  @Override
-  public void append(List<LogEntry> entries) {
-    add(new Operation.Append(List.copyOf(entries)));
-  }
-
-  @Override
-  public void truncate(long from) {
-    add(new Operation.Truncate(from));
-  }
-
-  @Override
-  public void vote(long term, long votedFor) {
-    add(new Operation.Vote(new VoteFile(term, votedFor)));
-  }
-
-  @Override
-  public void members(LogEntry entry) {
-    add(new Operation.Members(entry));
-  }
-
-  @Override
-  public void purge(long through) {
-    add(new Operation.Purge(through));
-  }
-
-  @Override
-  public void reset(long index) {
-    add(new Operation.Reset(index));
-  }
-
-  @Override
-  public void sync(Runnable durable) {
-    add(new Operation.Sync(durable));
-  }
-
-  @Override
-  public long first() {
-    return segments.first();
-  }
-
-  @Override
-  public long term(long index) {
-    return segments.term(index);
-  }
-
-  @Override
-  public List<LogEntry> read(long from) {
-    return segments.read(from);
+  /** Appends an entry in a new file, durably. */
+  void append(LogEntryProto entry) throws IOException {
+    for (SegmentFile file : list()) {
+      if (file.open()) {
+        SegmentFile _ = file.renamed(entry.getIndex() - 1);
+      }
+    }
+    SegmentFile.open(folder, entry.getIndex()).write(List.of(entry));
+    sync();
   }
 
   /** The last entry before the newest files that have so many bytes; -1 if there is none. */
-  public long beforeNewest(long bytes) {
-    return segments.beforeNewest(bytes);
-  }
-
-  private void run() {
-    try {
-      for (Deque<Operation> group = next(); !group.isEmpty(); group = next()) {
-        carryOut(group);
-      }
-      segments.close();
-    } catch (IOException | RuntimeException | Error e) {
-      failed.accept(e);
-    }
-  }
-
-  /** Waits for operations. Returns none once the log is closed and all are carried out. */
-  private Deque<Operation> next() {
-    lock.lock();
-    try {
-      while (waiting.isEmpty() && !closed) {
-        added.awaitUninterruptibly();
-      }
-      Deque<Operation> taken = waiting;
-      waiting = new ArrayDeque<>();
-      return taken;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void carryOut(Deque<Operation> group) throws IOException {
-    List<Runnable> durable = new ArrayList<>();
-    boolean written = false;
-    while (!group.isEmpty()) {
-      switch (group.remove()) {
-        case Operation.Append append -> {
-          segments.append(append.entries);
-          written = true;
-        }
-        case Operation.Truncate truncate -> segments.truncate(truncate.from);
-        case Operation.Vote vote -> {
-          // Only the last one of several counts.
-          if (!(group.peek() instanceof Operation.Vote)) {
-            vote.file.write(folder);
-          }
-        }
-        case Operation.Members members -> MembersFile.write(folder, members.entry);
-        case Operation.Purge purge -> segments.purge(purge.through);
-        case Operation.Reset reset -> segments.reset(reset.index);
-        case Operation.Sync sync -> durable.add(sync.durable);
+  public long beforeNewest(long bytes) throws IOException {
+    long left = bytes;
+    for (SegmentFile file : list().reversed()) {
+      left -= file.path().toFile().length();
+      if (left <= 0) {
+        return file.first() - 1;
       }
     }
-    if (written) {
-      long begun = System.nanoTime();
-      segments.sync();
-      synced(System.nanoTime() - begun);
-    }
-    if (!durable.isEmpty()) {
-      raft.execute(() -> durable.forEach(Runnable::run));
-    }
+    return -1;
   }
 
-  private void synced(long nanos) {
-    if (nanos > SLOW.toNanos()) {
-      LOG.atWarn()
-          .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(nanos) + "ms")
-          .log("the disk is slow: an fsync of the log took more than a second");
-    }
-    measures.observer().synced(nanos);
+  /**
+   * Makes the names of new and renamed files durable. Ratis syncs only their content, so after a
+   * power failure a member could vote twice in a term.
+   */
+  public void sync() throws IOException {
+    DurableFiles.syncFolder(folder);
   }
 
-  /** Carries out what waits, and closes the files. */
-  @Override
-  public void close() {
-    lock.lock();
-    try {
-      closed = true;
-      added.signal();
-    } finally {
-      lock.unlock();
-    }
-    try {
-      if (!thread.join(CLOSE_MAX)) {
-        LOG.warn("the disk doesn't answer; entries that nobody was promised may be lost");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  /** Keeps committed members durably, unless newer ones are kept. */
+  public void keepMembers(LogEntryProto members) throws IOException {
+    MembersFile.keep(folder, members);
+    sync();
   }
 }

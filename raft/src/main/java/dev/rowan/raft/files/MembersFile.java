@@ -1,27 +1,27 @@
 package dev.rowan.raft.files;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.RaftException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
-/** The newest members from entries that the log no longer has. */
+/** Ratis' file with the newest committed members, whose entry the log may no longer have. */
 final class MembersFile {
   private static final String NAME = "raft-meta.conf";
 
   private MembersFile() {}
 
   /** Returns null if there is no such file. */
-  static @Nullable LogEntry read(Path folder) throws RaftException.DamagedLog, IOException {
+  static @Nullable LogEntryProto read(Path folder) throws RaftException.DamagedLog, IOException {
     Path file = folder.resolve(NAME);
     if (!Files.exists(file)) {
       return null;
     }
-    LogEntry entry = parsed(file);
-    if (entry == null || !entry.hasMembers()) {
+    LogEntryProto entry = parsed(file);
+    if (entry == null || !entry.hasConfigurationEntry()) {
       throw new RaftException.DamagedLog(file, "no members are in it");
     }
     return entry;
@@ -35,24 +35,24 @@ final class MembersFile {
   }
 
   /** Keeps the members of an entry that is about to be deleted, unless newer ones are kept. */
-  static void keep(Path folder, LogEntry members) throws IOException {
-    LogEntry known = parsed(folder.resolve(NAME));
+  static void keep(Path folder, LogEntryProto members) throws IOException {
+    LogEntryProto known = parsed(folder.resolve(NAME));
     if (known == null || known.getIndex() < members.getIndex()) {
       write(folder, members);
     }
   }
 
   /** Returns null if there is no such file, or an unreadable one. */
-  private static @Nullable LogEntry parsed(Path file) throws IOException {
+  private static @Nullable LogEntryProto parsed(Path file) throws IOException {
     try {
-      return Files.exists(file) ? LogEntry.parseFrom(Files.readAllBytes(file)) : null;
+      return Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
     } catch (InvalidProtocolBufferException e) {
       return null;
     }
   }
 
   /** Replaces the file, durably. */
-  static void write(Path folder, LogEntry entry) throws IOException {
+  static void write(Path folder, LogEntryProto entry) throws IOException {
     DurableFiles.write(folder.resolve(NAME), entry.toByteString().asReadOnlyByteBuffer());
   }
 }

@@ -1,41 +1,34 @@
 package dev.rowan.raft.files;
 
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStateMachine;
-import dev.rowan.raft.consensus.Configuration;
-import dev.rowan.raft.transport.Frame;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's folder. Checks whether the folder belongs to the member and whether its log is whole,
- * and repairs a torn end.
+ * A member's folder. Checks before Ratis starts whether the folder belongs to the member, and
+ * brings the log into line with the state machine.
  *
  * <pre>
  * member             ids of the cluster and the member, and whether a log was begun: so a lost log
  *                    is noticed, and not begun again
  * snapshots/         snapshots on their way between members. Each start deletes them, after the
  *                    state machine has installed a received one
- * log/UUID/current/  log_S-E and log_inprogress_S, the entries from S to E; raft-meta, the term and
- *                    the vote; raft-meta.conf, members from entries that were deleted
+ * log/UUID/current/  Ratis' files: log_S-E and log_inprogress_S, the entries from S to E; raft-meta,
+ *                    the term and the vote; raft-meta.conf, the newest committed members
  * </pre>
- *
- * <p>Version 0.1 wrote these files with Apache Ratis. Both versions can continue with the other's.
  */
 public final class RaftFolder {
   private static final Logger LOG = LoggerFactory.getLogger(RaftFolder.class);
@@ -44,13 +37,15 @@ public final class RaftFolder {
   private final IdentityFile identity;
   private final Path log;
   private final Path current;
+  private final LogFiles files;
 
   public RaftFolder(RaftConfig config) {
     this.config = config;
     identity = new IdentityFile(config);
     log = config.folder().resolve("log");
-    UUID group = new UUID(config.clusterId(), Frame.MAGIC);
+    UUID group = Peers.group(config.clusterId()).getUuid();
     current = log.resolve(group.toString()).resolve("current");
+    files = new LogFiles(current);
   }
 
   /**
@@ -60,6 +55,15 @@ public final class RaftFolder {
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return IdentityFile.read(folder);
+  }
+
+  /** The folder that Ratis gets. */
+  public Path log() {
+    return log;
+  }
+
+  public LogFiles files() {
+    return files;
   }
 
   public Path snapshots() {
@@ -83,12 +87,15 @@ public final class RaftFolder {
       checkNew(begun, applied);
       Files.createDirectories(current);
       new VoteFile(0, 0).write(current);
-      return found(List.of(), applied);
     }
-    List<SegmentFile> files = files();
-    checkNames(files, applied);
-    FoundLog found = found(whole(files), applied);
-    return config.start() == RaftConfig.Start.FORCE_NEW ? alone(found) : found;
+    long term = VoteFile.read(current).term();
+    LogEntryProto before = MembersFile.read(current);
+    files.checkNames(applied);
+    long last = align(files.read(applied), before, applied);
+    if (config.start() == RaftConfig.Start.FORCE_NEW) {
+      goOnAlone(term + 1, last + 1);
+    }
+    return new FoundLog(applied, MembersFile.read(current));
   }
 
   private boolean checkIdentity() throws RaftException, IOException {
@@ -124,8 +131,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Installs a received snapshot. The process may have ended after version 0.1 had cut the log for
-   * the snapshot, and before the state machine had installed it.
+   * Installs a received snapshot. The process may have ended after Ratis had cut the log for the
+   * snapshot, and before the state machine had installed it.
    */
   private LogPosition settled(RaftStateMachine machine) throws RaftException, IOException {
     LogPosition applied = machine.applied();
@@ -142,11 +149,11 @@ public final class RaftFolder {
       }
       applied = received.position();
     }
-    LogEntry members = received.members();
+    LogEntryProto members = received.members();
     if (members != null && Files.isDirectory(current)) {
       MembersFile.keep(current, members);
     }
-    deleteThrough(received.position());
+    files.deleteThrough(received.position());
     return applied;
   }
 
@@ -155,7 +162,7 @@ public final class RaftFolder {
       throws RaftException, IOException {
     LogPosition applied = machine.applied();
     try {
-      checkNames(files(), applied);
+      files.checkNames(applied);
     } catch (RaftException.DamagedLog gap) {
       RaftException.DamagedLog damaged =
           new RaftException.DamagedLog(
@@ -170,35 +177,6 @@ public final class RaftFolder {
     return applied;
   }
 
-  /**
-   * Deletes the files of the log that a snapshot covers. There may be a gap behind them. If they
-   * end with another entry than the snapshot, the files behind them belong to that one.
-   */
-  private void deleteThrough(LogPosition position) throws IOException {
-    List<SegmentFile> deleted = new ArrayList<>();
-    boolean replaced = false;
-    for (SegmentFile file : files()) {
-      boolean covered = !file.open() && file.last() <= position.index();
-      if (covered) {
-        Segment segment = Segment.read(file);
-        if (segment != null) {
-          MembersFile.keep(current, segment);
-          replaced = file.last() == position.index() && segment.last().term() != position.term();
-        }
-      }
-      if (covered || replaced) {
-        deleted.add(file);
-      }
-    }
-    // Newest first: what was replaced is recognised by the file before it.
-    for (SegmentFile file : deleted.reversed()) {
-      Files.deleteIfExists(file.path());
-    }
-    if (Files.isDirectory(current)) {
-      DurableFiles.syncFolder(current);
-    }
-  }
-
   /** Records that the log was begun: a missing log is an error from now on. */
   public void begun() throws IOException, RaftException {
     if (!identity.check()) {
@@ -208,103 +186,28 @@ public final class RaftFolder {
     }
   }
 
-  /** The files of the log, in the order of their entries. */
-  private List<SegmentFile> files() throws IOException {
-    List<SegmentFile> found = new ArrayList<>();
-    if (Files.isDirectory(current)) {
-      try (Stream<Path> files = Files.list(current)) {
-        for (Path file : files.toList()) {
-          SegmentFile segment = SegmentFile.of(file);
-          if (segment != null) {
-            found.add(segment);
-          }
-        }
-      }
+  /**
+   * Keeps the members at the state's position, because Ratis deletes old entries without reading
+   * them. Deletes a log that ends before the state or contradicts it.
+   *
+   * @return the last entry of the log, or of the state if that is later
+   */
+  private long align(List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied)
+      throws IOException {
+    List<LogEntryProto> members =
+        members(segments, before, applied).stream()
+            .filter(entry -> entry.getIndex() <= applied.index())
+            .toList();
+    if (!members.isEmpty()) {
+      MembersFile.keep(current, members.getLast());
     }
-    found.sort(Comparator.comparingLong(SegmentFile::first));
-    return found;
-  }
-
-  /** Checks that no file is missing. */
-  private static void checkNames(List<SegmentFile> files, LogPosition applied)
-      throws RaftException {
-    long next = Math.max(0, applied.index() + 1);
-    boolean first = true;
-    for (SegmentFile file : files) {
-      if (first ? file.first() > next : file.first() != next) {
-        throw new RaftException.DamagedLog(
-            file.path(),
-            "entries from %d on are missing before it, and the state is at %d"
-                .formatted(next, applied.index()));
-      }
-      first = false;
-      next = file.last() + 1;
+    long last = segments.isEmpty() ? -1 : segments.getLast().last().index();
+    if (last >= applied.index() && !isReplaced(segments, applied)) {
+      return last;
     }
-  }
-
-  /** Reads the files, and cuts off a torn end. */
-  private static List<Segment> whole(List<SegmentFile> files) throws RaftException, IOException {
-    List<Segment> segments = new ArrayList<>();
-    for (SegmentFile file : files) {
-      if (file.open()) {
-        SegmentFile.Content content = file.read();
-        if (content.damage() == SegmentFile.Damage.BROKEN) {
-          throw damaged(file);
-        }
-        if (content.entries() == 0) {
-          Files.delete(file.path());
-          continue;
-        }
-        // Each entry that is found here counts as durable. But a killed process may have left it in
-        // the file system's cache, and after a failed sync the kernel doesn't write it any more.
-        byte[] bytes = Files.readAllBytes(file.path());
-        DurableFiles.write(file.path(), ByteBuffer.wrap(bytes, 0, (int) content.bytes()));
-      }
-      Segment segment = Segment.read(file);
-      if (segment == null) {
-        throw damaged(file);
-      }
-      segments.add(segment);
-    }
-    return segments;
-  }
-
-  private static RaftException.DamagedLog damaged(SegmentFile file) throws IOException {
-    return new RaftException.DamagedLog(
-        file.path(), "it is damaged at byte " + file.read().bytes());
-  }
-
-  private FoundLog found(List<Segment> segments, LogPosition applied)
-      throws RaftException, IOException {
-    List<Configuration> members = new ArrayList<>();
-    members.add(Configuration.first(config.peers()));
-    LogEntry before = MembersFile.read(current);
-    if (before != null) {
-      members.add(Configuration.of(before));
-    }
-    List<LogEntry> logged = members(segments, before, applied);
-    logged.forEach(entry -> members.add(Configuration.of(entry)));
-    members.sort(Comparator.comparingLong(Configuration::index));
-    LogPosition last = segments.isEmpty() ? LogPosition.NONE : segments.getLast().last();
-    boolean ahead = last.index() < applied.index() || isReplaced(segments, applied);
-    if (ahead) {
-      // A majority had the entries without this member, which got them by a snapshot.
-      if (!logged.isEmpty()) {
-        MembersFile.keep(current, logged.getLast());
-      }
-      // Newest first, as in SegmentFiles.reset.
-      for (Segment segment : segments.reversed()) {
-        Files.delete(segment.file().path());
-      }
-      DurableFiles.syncFolder(current);
-    }
-    return new FoundLog(
-        current,
-        VoteFile.read(current),
-        ahead ? List.of() : segments,
-        applied,
-        ahead ? applied : last,
-        members);
+    // A majority had the entries without this member.
+    files.delete(segments.stream().map(Segment::file).toList());
+    return applied.index();
   }
 
   /**
@@ -315,9 +218,9 @@ public final class RaftFolder {
    *
    * @param before members from before the log, or from the snapshot
    */
-  private static List<LogEntry> members(
-      List<Segment> segments, @Nullable LogEntry before, LogPosition applied) {
-    Stream<LogEntry> logged = segments.stream().flatMap(segment -> segment.members().stream());
+  private static List<LogEntryProto> members(
+      List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied) {
+    Stream<LogEntryProto> logged = segments.stream().flatMap(segment -> segment.members().stream());
     if (!isReplaced(segments, applied)) {
       return logged.toList();
     }
@@ -341,7 +244,7 @@ public final class RaftFolder {
   }
 
   /** Appends an entry that makes this member the only one, in a new term. */
-  private FoundLog alone(FoundLog found) throws RaftException, IOException {
+  private void goOnAlone(long term, long index) throws RaftException, IOException {
     Peer self =
         config.peers().stream()
             .filter(peer -> peer.id() == config.memberId())
@@ -349,23 +252,7 @@ public final class RaftFolder {
             .orElseThrow(() ->
                 new RaftException.WrongFolder(
                     config.folder() + ": the peers must name this member's address"));
-    long term = found.vote().term() + 1;
     new VoteFile(term, config.memberId()).write(current);
-    Segment newest = found.segments().isEmpty() ? null : found.segments().getLast();
-    if (newest != null && newest.file().open()) {
-      SegmentFile _ = newest.file().renamed(found.last().index());
-    }
-    long index = found.last().index() + 1;
-    try (SegmentWriter writer = SegmentWriter.begin(SegmentFile.open(current, index), 0)) {
-      writer.append(
-          LogEntry.newBuilder()
-              .setTerm(term)
-              .setIndex(index)
-              .setMembers(new Configuration(index, List.of(self), List.of(), 0).toMembers())
-              .build());
-      writer.sync();
-    }
-    DurableFiles.syncFolder(current);
-    return found(whole(files()), found.applied());
+    files.append(Peers.entry(new LogPosition(term, index), List.of(self)));
   }
 }

@@ -1,6 +1,5 @@
 package dev.rowan.raft.files;
 
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,14 +12,15 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A snapshot from the leader, whole and verified, in a file until the state machine has installed
- * it. Version 0.1 deletes the log before it as soon as it has the file. So the file survives a
- * crash, and the next start installs it.
+ * it. Ratis deletes the log before it as soon as it has the file. So the file survives a crash, and
+ * the next start installs it.
  */
 public record ReceivedState(Path file, LogPosition position) {
   private static final Logger LOG = LoggerFactory.getLogger(ReceivedState.class);
@@ -34,7 +34,7 @@ public record ReceivedState(Path file, LogPosition position) {
    * @param received durable
    * @param members at its position; null if they are unknown
    */
-  static ReceivedState keep(Path received, LogPosition position, @Nullable LogEntry members)
+  static ReceivedState keep(Path received, LogPosition position, @Nullable LogEntryProto members)
       throws IOException {
     String name = String.format(Locale.ROOT, "received-%d-%d", position.term(), position.index());
     Path kept = received.resolveSibling(name);
@@ -57,18 +57,13 @@ public record ReceivedState(Path file, LogPosition position) {
   }
 
   /** The members at its position; null if they are unknown. */
-  @Nullable LogEntry members() throws IOException {
+  @Nullable LogEntryProto members() throws IOException {
     Path members = membersFile();
-    return Files.exists(members) ? LogEntry.parseFrom(Files.readAllBytes(members)) : null;
+    return Files.exists(members) ? LogEntryProto.parseFrom(Files.readAllBytes(members)) : null;
   }
 
   private Path membersFile() {
     return file.resolveSibling(file.getFileName() + MEMBERS);
-  }
-
-  /** The later of two snapshots. The log may have been cut for it already. */
-  public static ReceivedState later(@Nullable ReceivedState before, ReceivedState state) {
-    return before != null && before.position.index() > state.position.index() ? before : state;
   }
 
   /** Deletes the file, once the state machine has this snapshot or a later one. */

@@ -1,18 +1,18 @@
 package dev.rowan.raft.files;
 
-import com.google.protobuf.CodedOutputStream;
-import dev.rowan.proto.raftpb.LogEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +36,8 @@ record SegmentFile(Path path, long first, long last) {
   /** Most bytes of a term or an index. */
   private static final int LONG_VARINT_BYTES_MAX = 10;
 
-  private static final int TERM_TAG = LogEntry.TERM_FIELD_NUMBER << 3;
-  private static final int INDEX_TAG = LogEntry.INDEX_FIELD_NUMBER << 3;
+  private static final int TERM_TAG = LogEntryProto.TERM_FIELD_NUMBER << 3;
+  private static final int INDEX_TAG = LogEntryProto.INDEX_FIELD_NUMBER << 3;
 
   /**
    * The content of a file.
@@ -47,7 +47,8 @@ record SegmentFile(Path path, long first, long last) {
    * @param lastEntry null if there is none
    * @param damage of the bytes after them; null if there are none
    */
-  record Content(long entries, long bytes, @Nullable LogEntry lastEntry, @Nullable Damage damage) {}
+  record Content(
+      long entries, long bytes, @Nullable LogEntryProto lastEntry, @Nullable Damage damage) {}
 
   /** Gets each whole entry, in order. */
   interface Visitor {
@@ -86,7 +87,6 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   Content read(Visitor visitor) throws IOException {
-    // Not mapped: another thread may cut the file meanwhile.
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
     int headed = Math.min(bytes.remaining(), HEADER.length);
     for (int i = 0; i < headed; i++) {
@@ -127,8 +127,8 @@ record SegmentFile(Path path, long first, long last) {
     return new Content(entries, end, parsed(lastEntry), damage);
   }
 
-  private static @Nullable LogEntry parsed(@Nullable ByteBuffer entry) throws IOException {
-    return entry == null ? null : LogEntry.parseFrom(entry);
+  private static @Nullable LogEntryProto parsed(@Nullable ByteBuffer entry) throws IOException {
+    return entry == null ? null : LogEntryProto.parseFrom(entry);
   }
 
   /** Returns -1 if there is no varint. */
@@ -162,6 +162,19 @@ record SegmentFile(Path path, long first, long last) {
       }
     }
     return -1;
+  }
+
+  /** The index of the last whole entry behind the damage; -1 if there is none. */
+  long lastWholeAfter(Content content) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
+    long last = -1;
+    int at = wholeAfter(bytes, (int) content.bytes(), first + content.entries() - 1);
+    while (at >= 0) {
+      var _ = varint(bytes.position(at), VARINT_BYTES_MAX);
+      last = index(bytes);
+      at = wholeAfter(bytes, at, last);
+    }
+    return last;
   }
 
   /** Whether a whole entry begins here whose index is later than one and at most another. */
@@ -269,11 +282,14 @@ record SegmentFile(Path path, long first, long last) {
     return true;
   }
 
-  /** Cuts the file after the whole entries, durably. */
-  void cut(long bytes) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
-      channel.truncate(bytes);
-      channel.force(true);
+  /** Makes this file, durably except for its name. */
+  void write(List<LogEntryProto> entries) throws IOException {
+    int bytes = entries.stream().mapToInt(LogEntryProto::getSerializedSize).sum() + SECTOR_BYTES;
+    ByteBuffer buffer = ByteBuffer.allocateDirect(bytes);
+    try (var out = new SegmentedRaftLogOutputStream(path.toFile(), false, bytes, 0, buffer)) {
+      for (LogEntryProto entry : entries) {
+        out.write(entry);
+      }
     }
   }
 
@@ -283,16 +299,9 @@ record SegmentFile(Path path, long first, long last) {
     return new SegmentFile(folder.resolve(name), first, -1);
   }
 
-  /**
-   * Gives a file the name that fits to its last entry; -1 if entries will follow. The caller syncs
-   * the folder.
-   */
+  /** Gives the newest file the name of a finished one. The caller syncs the folder. */
   SegmentFile renamed(long newLast) throws IOException {
-    String name =
-        newLast < 0
-            ? String.format(Locale.ROOT, "log_inprogress_%d", first)
-            : String.format(Locale.ROOT, "log_%d-%d", first, newLast);
-    Path renamed = path.resolveSibling(name);
+    Path renamed = path.resolveSibling(String.format(Locale.ROOT, "log_%d-%d", first, newLast));
     Files.move(path, renamed);
     return new SegmentFile(renamed, first, newLast);
   }

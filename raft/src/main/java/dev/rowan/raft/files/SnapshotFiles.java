@@ -1,6 +1,5 @@
 package dev.rowan.raft.files;
 
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftMeasures;
@@ -32,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -144,7 +144,7 @@ public final class SnapshotFiles implements AutoCloseable {
   public record Opened(LogPosition position, Payload reply) {}
 
   /** A snapshot from the leader, with the members at its position; null from older versions. */
-  public record Fetched(ReceivedState state, @Nullable LogEntry members) {}
+  public record Fetched(ReceivedState state, @Nullable LogEntryProto members) {}
 
   /**
    * Writes a snapshot for a member. One that asks again, perhaps after a restart, gets the snapshot
@@ -284,13 +284,14 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   /** What a leader answers to a request for a snapshot. */
-  private record Offered(long number, LogPosition position, long size, @Nullable LogEntry members) {
+  private record Offered(
+      long number, LogPosition position, long size, @Nullable LogEntryProto members) {
     static Offered read(ByteBuf body) {
       return new Offered(
           body.readLong(),
           new LogPosition(body.readLong(), body.readLong()),
           body.readLong(),
-          body.isReadable() ? Payload.parse(body, LogEntry.parser()) : null);
+          body.isReadable() ? Payload.parse(body, LogEntryProto.parser()) : null);
     }
   }
 
@@ -325,7 +326,7 @@ public final class SnapshotFiles implements AutoCloseable {
       throw new IOException("the snapshot's checksum is wrong");
     }
     measures.observer().received(System.nanoTime() - begun, synced);
-    LogEntry members = opened.members;
+    LogEntryProto members = opened.members;
     if (members != null) {
       // The log may have members behind theirs that were never committed.
       members = members.toBuilder().setIndex(opened.position.index()).build();

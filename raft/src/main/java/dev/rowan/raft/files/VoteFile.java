@@ -1,8 +1,6 @@
 package dev.rowan.raft.files;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.consensus.Configuration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringWriter;
@@ -11,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import org.apache.ratis.protocol.RaftPeerId;
 
 /**
  * The member's term, and its vote in it.
@@ -38,7 +37,7 @@ record VoteFile(long term, long votedFor) {
     }
     String vote = known.getProperty(VOTED_FOR, "");
     try {
-      long votedFor = vote.isEmpty() ? 0 : Configuration.id(ByteString.copyFromUtf8(vote));
+      long votedFor = vote.isEmpty() ? 0 : Peers.id(RaftPeerId.valueOf(vote));
       return new VoteFile(Long.parseLong(term), votedFor);
     } catch (NumberFormatException e) {
       throw new RaftException.DamagedLog(file, "its vote is no member's id");
@@ -49,8 +48,7 @@ record VoteFile(long term, long votedFor) {
   void write(Path folder) throws IOException {
     Properties properties = new Properties();
     properties.setProperty(TERM, Long.toString(term));
-    properties.setProperty(
-        VOTED_FOR, votedFor == 0 ? "" : Configuration.id(votedFor).toStringUtf8());
+    properties.setProperty(VOTED_FOR, votedFor == 0 ? "" : Peers.id(votedFor).toString());
     StringWriter text = new StringWriter();
     properties.store(text, null);
     DurableFiles.write(

@@ -2,7 +2,8 @@ package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.consensus.Raft;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Ratis;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -54,11 +55,10 @@ final class EarlyElection {
     }
   }
 
-  private final RaftRunner runner;
   private final Leadership leadership;
   private final PeerLinks links;
   private final PeerThreads threads;
-  private final Raft raft;
+  private final Ratis ratis;
   private final RaftMeasures measures;
   private final Duration heartbeat;
   private final Duration answerMax;
@@ -68,13 +68,13 @@ final class EarlyElection {
 
   EarlyElection(
       RaftConfig config,
-      RaftRunner runner,
+      Leadership leadership,
+      Ratis ratis,
       PeerLinks links,
       PeerThreads threads,
       RaftMeasures measures) {
-    this.runner = runner;
-    leadership = runner.leadership();
-    raft = runner.raft();
+    this.leadership = leadership;
+    this.ratis = ratis;
     this.links = links;
     this.threads = threads;
     this.measures = measures;
@@ -85,7 +85,7 @@ final class EarlyElection {
   /** Checks for a lost leader. Called once a heartbeat. */
   void check() {
     long leader = leadership.leaderId();
-    if (leader == leadership.memberId() || leadership.learner() || !leadership.member()) {
+    if (leader == leadership.memberId() || leadership.learner()) {
       return;
     }
     if (lost(leader) && !busy) {
@@ -113,9 +113,9 @@ final class EarlyElection {
     return agreed ? entries() : HAS_LEADER;
   }
 
-  /** Entries since the quorum began. Older versions of Rowan answer one less, but at least 0. */
+  /** Entries since the quorum began. Version 0.1 answers one less, but at least 0. */
   private long entries() {
-    return leadership.lastIndex() + 1;
+    return leadership.last().index() + 1;
   }
 
   private boolean leads(long leader, long term) {
@@ -124,15 +124,15 @@ final class EarlyElection {
 
   private void ask(long leader, long term) {
     List<CompletableFuture<Voice>> voices =
-        leadership.otherVoters().stream()
+        leadership.members().otherVoters(leadership.memberId()).stream()
             .filter(other -> other != leader)
             .map(other -> voice(other, leader, term))
             .toList();
     var _ =
         CompletableFuture.allOf(voices.toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, thrown) ->
-                runner.guarded(() ->
-                    decide(voices.stream().map(CompletableFuture::join).toList(), leader, term)));
+            .thenRunAsync(
+                () -> decide(voices.stream().map(CompletableFuture::join).toList(), leader, term),
+                threads.raft());
   }
 
   /** Asks another voter. One that doesn't answer counts as one that has a leader. */
@@ -146,13 +146,13 @@ final class EarlyElection {
   private void decide(List<Voice> voices, long leader, long term) {
     voices.stream()
         .filter(voice -> voice.entries() > 0)
-        .forEach(voice -> raft.heardOfData(voice.memberId()));
+        .forEach(voice -> ratis.votes().noteData(voice.memberId(), true));
     Voice own = new Voice(leadership.memberId(), entries());
     Set<Long> agreed =
         Stream.concat(voices.stream().filter(Voice::withoutLeader), Stream.of(own))
             .map(Voice::memberId)
             .collect(Collectors.toSet());
-    if (!leadership.majority(agreed)) {
+    if (!leadership.members().majority(agreed::contains)) {
       busy = false;
       return;
     }
@@ -162,22 +162,29 @@ final class EarlyElection {
         threads
             .raft()
             .schedule(
-                () -> runner.guarded(() -> stand(leader, term)),
+                () -> stand(leader, term),
                 heartbeat.toMillis() * TURN_HEARTBEATS * before,
                 TimeUnit.MILLISECONDS);
   }
 
   /** Stands for election, if nothing has changed. */
   private void stand(long leader, long term) {
-    busy = false;
-    // With a term later than that of the last entry, this member voted for another one.
-    boolean voted = leadership.view().last().term() != term;
-    if (leads(leader, term) && !voted) {
-      raft.stand();
-      if (leader != 0) {
-        LOG.info("the leader's process is gone; this member stands for election");
-        measures.stoodEarly();
-      }
+    if (!ratis.votes().mayStand()) {
+      busy = false;
+      return;
     }
+    var _ =
+        ratis
+            .administration()
+            .stand(leader, term)
+            .whenCompleteAsync(
+                (stood, failure) -> {
+                  busy = false;
+                  if (failure == null && stood && leader != 0) {
+                    LOG.info("the leader's process is gone; this member stands for election");
+                    measures.stoodEarly();
+                  }
+                },
+                threads.raft());
   }
 }

@@ -1,11 +1,12 @@
 package dev.rowan.raft.member;
 
 import dev.rowan.raft.Peer;
+import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.consensus.Configuration;
-import dev.rowan.raft.consensus.Leader;
-import dev.rowan.raft.consensus.Raft;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Members;
+import dev.rowan.raft.ratis.Ratis;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -17,9 +18,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Changes Raft's set of members, one change at a time. The leader makes them; other members send
@@ -30,10 +33,12 @@ import java.util.concurrent.TimeUnit;
 final class MemberChanges {
   private static final long RETRY_MILLIS = 20;
 
+  /** Entries that a member may lack and still count as having the log. */
+  private static final long BEHIND_MAX = 1_000;
+
   private final RaftConfig config;
-  private final RaftRunner runner;
   private final Leadership leadership;
-  private final Raft raft;
+  private final Ratis ratis;
   private final PeerLinks links;
   private final PeerThreads threads;
 
@@ -75,11 +80,11 @@ final class MemberChanges {
     }
   }
 
-  MemberChanges(RaftConfig config, RaftRunner runner, PeerLinks links, PeerThreads threads) {
+  MemberChanges(
+      RaftConfig config, Leadership leadership, Ratis ratis, PeerLinks links, PeerThreads threads) {
     this.config = config;
-    this.runner = runner;
-    leadership = runner.leadership();
-    raft = runner.raft();
+    this.leadership = leadership;
+    this.ratis = ratis;
     this.links = links;
     this.threads = threads;
   }
@@ -145,8 +150,12 @@ final class MemberChanges {
     if (!leadership.leadsReady()) {
       return failed(PeerError.Code.NOT_LEADER, "this member doesn't lead");
     }
+    Members now = leadership.members();
+    Members next;
     try {
-      List<Peer> _ = after(leadership.peers(), change);
+      // Ratis takes another address only with another priority.
+      int priority = change.kind() == Kind.MOVE ? 1 - now.priority() : now.priority();
+      next = new Members(now.index(), after(now.peers(), change), now.peers(), priority);
     } catch (PeerError e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -159,7 +168,7 @@ final class MemberChanges {
               if (isNew) {
                 links.address(change.peerId(), change.address());
               }
-              return runner.step(() -> set(change));
+              return set(now, next);
             },
             threads.raft())
         .thenApply(done -> Payload.EMPTY);
@@ -225,75 +234,42 @@ final class MemberChanges {
   }
 
   /**
-   * Changes the set, which may be another one than before the call of the new member. An address is
-   * changed with another priority: see {@link Configuration}.
+   * Has Ratis change the members. It goes on after the time is over, while a new one catches up.
    */
-  private CompletableFuture<Void> set(Change change) {
-    Leader leader = raft.leader();
-    if (leader == null) {
-      return CompletableFuture.failedFuture(
-          new PeerError(PeerError.Code.NOT_LEADER, "this member doesn't lead any more"));
-    }
-    int priority = leadership.view().members().priority();
-    try {
-      return leader
-          .change(
-              after(leadership.peers(), change),
-              change.kind() == Kind.MOVE ? 1 - priority : priority)
-          .exceptionallyCompose(failure -> CompletableFuture.failedFuture(error(failure)));
-    } catch (PeerError e) {
-      return CompletableFuture.failedFuture(e);
-    }
+  private CompletableFuture<Void> set(Members now, Members next) {
+    Duration atMost = config.timing().proposal();
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    awaitMajority(next, leadership.commitIndex(), System.nanoTime() + atMost.toNanos(), ready);
+    return ready.thenCompose(done ->
+        ratis
+            .administration()
+            .change(now, next.peers(), next.priority())
+            .orTimeout(atMost.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  private static PeerError error(Throwable failure) {
-    return failure instanceof RaftException.ChangeRefused refusal
-        ? refused(String.valueOf(refusal.getMessage()))
-        : new PeerError(PeerError.Code.FAILED, String.valueOf(failure.getMessage()));
+  /**
+   * Waits until a majority of the old and of the next members has the log. Otherwise nothing could
+   * be committed after the change. Ratis waits only for new members.
+   */
+  private void awaitMajority(
+      Members next, long committed, long deadlineNanos, CompletableFuture<Void> ready) {
+    long needed = Math.max(committed, leadership.commitIndex() - BEHIND_MAX);
+    Set<Long> behind =
+        ratis.progress().stream()
+            .filter(other -> other.matchIndex() < needed)
+            .map(PeerProgress::peerId)
+            .collect(Collectors.toSet());
+    if (next.majority(id -> !behind.contains(id))) {
+      ready.complete(null);
+    } else if (System.nanoTime() - deadlineNanos >= 0) {
+      ready.completeExceptionally(refused("too few of the members would have the log"));
+    } else {
+      Runnable again = () -> awaitMajority(next, committed, deadlineNanos, ready);
+      var _ = threads.raft().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   private static CompletableFuture<Payload> failed(PeerError.Code code, String why) {
     return CompletableFuture.failedFuture(new PeerError(code, why));
-  }
-
-  /** Makes another voter the leader, if this member leads. */
-  CompletableFuture<Void> transfer(long peerId) {
-    CompletableFuture<Void> moved = new CompletableFuture<>();
-    transfer(peerId, moved, System.nanoTime() + config.timing().proposal().toNanos());
-    return moved;
-  }
-
-  /** Waits until the leader has applied the first entry of its term. */
-  private void transfer(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
-    boolean voter =
-        leadership.peers().stream()
-            .anyMatch(peer -> peer.id() == peerId && peer.role() == Peer.Role.VOTER);
-    if (!voter) {
-      moved.completeExceptionally(new RaftException.ChangeRefused("it is no voter"));
-    } else if (leadership.leadsReady()) {
-      threads.raft().execute(() -> runner.guarded(() -> handOver(peerId, moved)));
-    } else if (leadership.leads() && System.nanoTime() - deadlineNanos < 0) {
-      var _ =
-          threads
-              .raft()
-              .schedule(
-                  () -> transfer(peerId, moved, deadlineNanos),
-                  RETRY_MILLIS,
-                  TimeUnit.MILLISECONDS);
-    } else {
-      moved.completeExceptionally(new RaftException.ChangeRefused("this member doesn't lead"));
-    }
-  }
-
-  private void handOver(long peerId, CompletableFuture<Void> moved) {
-    var _ =
-        raft.transfer(peerId)
-            .whenComplete((done, failure) -> {
-              if (failure == null) {
-                moved.complete(null);
-              } else {
-                moved.completeExceptionally(failure);
-              }
-            });
   }
 }

@@ -2,7 +2,8 @@ package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.consensus.Configuration;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -49,7 +50,7 @@ final class PeerPings {
   /** An exception would end the periodic task. */
   private void pingAll() {
     try {
-      leadership.others().forEach(this::ping);
+      leadership.members().others(leadership.memberId()).forEach(this::ping);
     } catch (RuntimeException e) {
       LOG.error("the other members cannot be pinged", e);
     }
@@ -74,7 +75,7 @@ final class PeerPings {
   private void missed(long peerId, Throwable thrown) {
     if (missed.merge(peerId, 1, Integer::sum) == MISSED_MAX) {
       LOG.atWarn()
-          .addKeyValue("member", Configuration.id(peerId).toStringUtf8())
+          .addKeyValue("member", Peers.id(peerId).toString())
           .addKeyValue("address", links.address(peerId))
           .addKeyValue("error", thrown.getMessage())
           .log("another member is unreachable");
@@ -85,7 +86,7 @@ final class PeerPings {
     Integer before = missed.remove(peerId);
     if (before != null && before >= MISSED_MAX) {
       LOG.atInfo()
-          .addKeyValue("member", Configuration.id(peerId).toStringUtf8())
+          .addKeyValue("member", Peers.id(peerId).toString())
           .addKeyValue("address", links.address(peerId))
           .log("another member is reachable again");
     }

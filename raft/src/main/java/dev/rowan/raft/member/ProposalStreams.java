@@ -1,35 +1,31 @@
 package dev.rowan.raft.member;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.raft.consensus.Raft;
+import dev.rowan.raft.ratis.EntryHeader;
+import dev.rowan.raft.ratis.Intake;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Takes the proposals that followers of version 0.1 stream to this member while it leads. Members
- * of this version propose only while they lead themselves.
+ * Takes the proposals that followers of version 0.1 stream to this member while it leads. Later
+ * versions propose only while they lead themselves.
  *
  * <p>A stream begins with its session, its term and its first sequence number. After a broken
  * connection a follower streams again what it doesn't know to be applied, so each number is
  * appended once and in order. This memory is of one term, and need not outlive the process.
  *
- * <p>Used by the Raft thread.
+ * <p>Any thread. It may wait, as {@link Intake} does.
  */
 final class ProposalStreams {
-  private final Raft raft;
-  private final ByteString clientId = ClientIds.random();
+  private final Intake intake;
 
   /** The next sequence number of each session, in {@link #term}. */
   private final Map<Long, Long> expected = new HashMap<>();
 
   private long term;
 
-  ProposalStreams(Raft raft) {
-    this.raft = raft;
-  }
-
-  private boolean leads(long inTerm) {
-    return raft.view().leads() && raft.view().term() == inTerm;
+  ProposalStreams(Intake intake) {
+    this.intake = intake;
   }
 
   /**
@@ -37,8 +33,8 @@ final class ProposalStreams {
    *
    * @return false if this member doesn't lead in that term
    */
-  boolean begin(long session, long streamTerm, long firstSequence) {
-    if (!leads(streamTerm)) {
+  synchronized boolean begin(long session, long streamTerm, long firstSequence) {
+    if (!intake.leads(streamTerm)) {
       return false;
     }
     if (term != streamTerm) {
@@ -52,12 +48,10 @@ final class ProposalStreams {
   /**
    * Appends an entry, unless it was appended before.
    *
-   * @param data the entry behind its header
    * @return false if the entry was refused. Then the rest of the stream is refused too
    */
-  boolean accept(ByteString data) {
-    EntryHeader header = EntryHeader.of(data);
-    boolean current = header.term() == term && leads(term);
+  synchronized boolean accept(EntryHeader header, ByteString entry) {
+    boolean current = header.term() == term && intake.leads(term);
     Long next = current ? expected.get(header.session()) : null;
     if (next == null || header.sequence() > next) {
       return false;
@@ -65,7 +59,7 @@ final class ProposalStreams {
     if (header.sequence() < next) {
       return true;
     }
-    if (raft.propose(data, clientId) == null) {
+    if (intake.append(header, entry) != Intake.Appended.YES) {
       return false;
     }
     expected.put(header.session(), next + 1);

@@ -14,11 +14,14 @@ import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.RaftStatus;
 import dev.rowan.raft.RaftStop;
-import dev.rowan.raft.consensus.Leader;
 import dev.rowan.raft.files.FoundLog;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.files.SnapshotFolder;
+import dev.rowan.raft.ratis.EntryHeader;
+import dev.rowan.raft.ratis.Intake;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Ratis;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerServer;
 import dev.rowan.raft.transport.PeerThreads;
@@ -28,9 +31,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A member: opens its parts, does periodically what is due, and closes them. Any thread. */
-final class RaftNode implements RaftMember {
+final class RaftNode implements RaftMember, Ratis.Events {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+
   /** What is around the entries of a message. */
   private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
@@ -41,12 +49,23 @@ final class RaftNode implements RaftMember {
   private final PeerLinks links;
   private final PeerServer server;
   private final SnapshotFiles snapshots;
-  private final RaftRunner runner;
+  private final LeadershipListener listener;
+  private final Ratis ratis;
+  private final Proposals proposals;
+  private final LeaderTransfer transfer;
+  private final RemovalCheck removal;
+  private final MemberService service;
   private final Leadership leadership;
   private final ReadIndex reads;
   private final MemberCalls calls;
   private final MemberChanges changes;
   private final EarlyElection earlyElection;
+  private final CompletableFuture<RaftStop> stopped = new CompletableFuture<>();
+
+  /** The term and leader that the listener was notified of last. Used by the Raft thread. */
+  private long toldTerm = -1;
+
+  private long toldLeader;
 
   static RaftNode open(
       RaftConfig config,
@@ -57,8 +76,8 @@ final class RaftNode implements RaftMember {
     Parts parts = new Parts();
     boolean opened = false;
     try {
-      RaftNode node = new RaftNode(config, machine, listener, parts);
-      node.start(application);
+      RaftNode node = new RaftNode(config, machine, listener, application, parts);
+      node.start();
       opened = true;
       return node;
     } catch (IOException | RuntimeException e) {
@@ -71,9 +90,14 @@ final class RaftNode implements RaftMember {
   }
 
   private RaftNode(
-      RaftConfig config, RaftStateMachine machine, LeadershipListener listener, Parts parts)
+      RaftConfig config,
+      RaftStateMachine machine,
+      LeadershipListener listener,
+      PeerCalls application,
+      Parts parts)
       throws RaftException, IOException {
     this.config = config;
+    this.listener = listener;
     this.parts = parts;
     int frameBytesMax = config.limits().entryBytesMax() + FRAME_OVERHEAD_BYTES;
     measures = new RaftMeasures();
@@ -85,67 +109,105 @@ final class RaftNode implements RaftMember {
     SnapshotFolder copies =
         new SnapshotFolder(folder.snapshots(), config.limits().waitingBytesMax());
     snapshots = parts.add(new SnapshotFiles(machine, copies, links, threads, measures));
-    runner =
-        parts.add(
-            new RaftRunner(config, found, machine, listener, threads, links, snapshots, measures));
-    leadership = runner.leadership();
-    reads = parts.add(new ReadIndex(config, leadership, links, threads, measures));
-    calls = parts.add(new MemberCalls(config, links));
-    changes = new MemberChanges(config, runner, links, threads);
-    earlyElection = new EarlyElection(config, runner, links, threads, measures);
+    var around = new Ratis.Surroundings(config, folder, threads, links, snapshots, measures, this);
+    leadership = new Leadership(config.memberId());
+    ratis = parts.add(new Ratis(around, leadership, machine, found));
+    Intake intake = new Intake(leadership);
+    proposals = new Proposals(config, leadership, intake, threads.ratis());
+    reads = new ReadIndex(config, leadership, links, threads, measures);
+    calls = new MemberCalls(config, links);
+    changes = new MemberChanges(config, leadership, ratis, links, threads);
+    transfer = new LeaderTransfer(config.timing(), leadership, ratis, threads.raft());
+    earlyElection = new EarlyElection(config, leadership, ratis, links, threads, measures);
+    removal = new RemovalCheck(config, leadership, ratis, links, this::removed);
+    ProposalStreams streams = new ProposalStreams(intake);
+    service =
+        new MemberService(
+            around, ratis, leadership, streams, reads, changes, earlyElection, application);
     folder.begun();
   }
 
-  private void start(PeerCalls application) {
-    MemberService service =
-        new MemberService(
-            threads.raft(),
-            config.clusterId(),
-            runner,
-            reads,
-            changes,
-            snapshots,
-            earlyElection,
-            application);
-    RemovalCheck removal = new RemovalCheck(config, leadership, links, runner::removed);
+  private void start() throws IOException {
+    ratis.start();
+    long period = config.timing().heartbeat().toMillis();
     var ticking =
-        threads
-            .raft()
-            .scheduleWithFixedDelay(
-                () -> tick(service, removal),
-                0,
-                config.timing().heartbeat().toMillis(),
-                TimeUnit.MILLISECONDS);
+        threads.raft().scheduleWithFixedDelay(this::tick, 0, period, TimeUnit.MILLISECONDS);
     new PeerPings(config, leadership, links, measures).start(threads.raft());
-    var _ =
-        runner
-            .stopped()
-            .whenComplete((reason, failure) -> {
-              ticking.cancel(false);
-              server.refuse();
-              runner.proposals().close();
-              reads.close();
-              calls.close();
-            });
-    runner.start();
     server.serve(service);
+    var _ =
+        stopped.whenComplete((reason, failure) -> {
+          ticking.cancel(false);
+          server.refuse();
+          proposals.close();
+          reads.close();
+          calls.close();
+          // Otherwise it would stay a leader that commits nothing.
+          Thread _ = ratis.beginClosing();
+        });
   }
 
   /** Runs on the Raft thread, once a heartbeat. */
-  private void tick(MemberService service, RemovalCheck removal) {
+  private void tick() {
     try {
-      runner.tick();
-      snapshots.expire();
-      removal.check(service.heardNanos());
-      earlyElection.check();
+      if (leadership.alive()) {
+        report();
+        ratis.tick();
+        snapshots.expire();
+        removal.check(service.heardNanos());
+        earlyElection.check();
+      } else if (removal.leftLog()) {
+        removed();
+      } else {
+        failed(new IllegalStateException("Ratis closed the member; the lines before say why"));
+      }
     } catch (RuntimeException | Error e) {
-      runner.failed(e);
+      failed(e);
+    }
+  }
+
+  /** Runs on the Raft thread. */
+  private void report() {
+    long term = leadership.term();
+    long leader = leadership.leaderId();
+    if ((leader != toldLeader || term != toldTerm) && term == leadership.term()) {
+      toldTerm = term;
+      toldLeader = leader;
+      listener.changed(term, leader);
+    }
+    proposals.check();
+  }
+
+  private void removed() {
+    stopped.complete(new RaftStop.Removed());
+  }
+
+  @Override
+  public void applied(LogPosition position, @Nullable EntryHeader header) {
+    proposals.applied(position, header);
+  }
+
+  @Override
+  public void installed() {
+    proposals.installed();
+  }
+
+  @Override
+  public void leadershipChanged() {
+    if (!stopped.isDone()) {
+      threads.raft().execute(this::report);
+    }
+  }
+
+  @Override
+  public void failed(Throwable cause) {
+    if (stopped.complete(new RaftStop.Failed(cause))) {
+      LOG.error("the member cannot go on", cause);
     }
   }
 
   @Override
   public CompletableFuture<LogPosition> propose(ByteString entry) {
-    return runner.proposals().propose(entry);
+    return proposals.propose(entry);
   }
 
   @Override
@@ -160,7 +222,7 @@ final class RaftNode implements RaftMember {
 
   @Override
   public CompletableFuture<Void> transferLeadership(long peerId) {
-    return changes.transfer(peerId);
+    return transfer.to(peerId);
   }
 
   @Override
@@ -202,7 +264,7 @@ final class RaftNode implements RaftMember {
 
   @Override
   public CompletableFuture<RaftStop> stopped() {
-    return runner.stopped();
+    return stopped;
   }
 
   @Override
@@ -212,7 +274,7 @@ final class RaftNode implements RaftMember {
 
   @Override
   public List<Peer> peers() {
-    return leadership.peers();
+    return leadership.members().peers();
   }
 
   @Override
@@ -220,22 +282,21 @@ final class RaftNode implements RaftMember {
     return new RaftStatus(
         leadership.term(),
         leadership.leaderId(),
-        leadership.leads() && !runner.stopped().isDone(),
+        leadership.leads() && !stopped.isDone(),
         leadership.learner(),
         leadership.commitIndex(),
-        leadership.lastIndex(),
-        runner.applied());
+        leadership.last().index(),
+        ratis.appliedIndex());
   }
 
   @Override
   public List<PeerProgress> progress() {
-    Leader leader = runner.raft().leader();
-    return leader == null ? List.of() : leader.progress();
+    return ratis.progress();
   }
 
   @Override
   public void close() {
-    server.refuse();
+    stopped.complete(new RaftStop.Closed());
     parts.close();
   }
 }

@@ -3,8 +3,7 @@ package dev.rowan.raft.member;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.consensus.RaftView;
-import dev.rowan.raft.consensus.ReadRound;
+import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -93,15 +92,15 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private CompletableFuture<Long> askLeader() {
-    RaftView view = leadership.view();
-    long leader = view.leaderId();
+    // A member has the later term before it votes in it. So the term alone confirms its leader.
+    long term = leadership.term();
+    long leader = leadership.leaderId();
     if (leader == 0) {
       return refused("no leader is known");
     }
     return leader == leadership.memberId()
         ? lead(ReadRound.Reader.UNKNOWN)
-        : links.call(
-            leader, Frame.READ_INDEX, Payload.ofLongs(view.term()), round, ByteBuf::readLong);
+        : links.call(leader, Frame.READ_INDEX, Payload.ofLongs(term), round, ByteBuf::readLong);
   }
 
   private void retry(CompletableFuture<Long> index, long deadlineNanos) {
@@ -115,8 +114,10 @@ final class ReadIndex implements AutoCloseable {
 
   /** Answers as the leader, for any member. Fails if a majority doesn't confirm the leadership. */
   CompletableFuture<Long> lead(ReadRound.Reader reader) {
-    RaftView view = leadership.view();
-    if (!leadership.leadsReady(view)) {
+    long term = leadership.term();
+    boolean ready = leadership.leadsReady();
+    ReadRound.View view = new ReadRound.View(term, leadership.commitIndex(), leadership.members());
+    if (!ready || leadership.term() != term) {
       return refused("this member doesn't lead");
     }
     return ReadRound.index(
@@ -129,9 +130,9 @@ final class ReadIndex implements AutoCloseable {
         .exceptionallyCompose(thrown -> refused(String.valueOf(thrown.getMessage())));
   }
 
-  /** Answers another leader. See {@link ReadRound#confirm}. */
+  /** Answers another leader: returns its term if this member follows it there, or else 0. */
   long confirm(long term, long from) {
-    return ReadRound.confirm(leadership.view(), from, term);
+    return leadership.leaderId() == from && leadership.term() == term ? term : 0;
   }
 
   private static CompletableFuture<Long> refused(String why) {

@@ -1,11 +1,15 @@
 package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Ratis;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Finds out that the other members removed this one: they stop sending to it, so it asks. Used by
@@ -13,18 +17,21 @@ import java.time.Duration;
  */
 final class RemovalCheck {
   private final Leadership leadership;
+  private final Ratis ratis;
   private final PeerLinks links;
   private final Runnable removed;
   private final Duration election;
   private long askedNanos = System.nanoTime();
 
-  /** A member that waits to be added isn't removed. */
+  /** Set once committed members included this one. Until then it waits to be added. */
   private boolean wasMember;
 
   /**
    * @param removed called when another member confirms the removal
    */
-  RemovalCheck(RaftConfig config, Leadership leadership, PeerLinks links, Runnable removed) {
+  RemovalCheck(
+      RaftConfig config, Leadership leadership, Ratis ratis, PeerLinks links, Runnable removed) {
+    this.ratis = ratis;
     this.leadership = leadership;
     this.links = links;
     this.removed = removed;
@@ -37,7 +44,7 @@ final class RemovalCheck {
    * @param heardNanos when a leader sent something last, as {@link System#nanoTime}
    */
   void check(long heardNanos) {
-    wasMember |= leadership.member() && !leadership.others().isEmpty();
+    wasMember = wasMember || isCommittedMember();
     long now = System.nanoTime();
     if (leadership.leads()
         || now - heardNanos < 2 * election.toNanos()
@@ -46,7 +53,7 @@ final class RemovalCheck {
       return;
     }
     askedNanos = now;
-    for (long other : leadership.others()) {
+    for (long other : leadership.members().others(leadership.memberId())) {
       var _ =
           links
               .call(other, Frame.MEMBER, Payload.EMPTY, election, ByteBuf::readLong)
@@ -56,5 +63,20 @@ final class RemovalCheck {
                 }
               });
     }
+  }
+
+  private boolean isCommittedMember() {
+    LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
+    if (applied == null) {
+      // It may be one of the first members of a new quorum.
+      return leadership.members().index() < 0 && leadership.member();
+    }
+    return Peers.ofOldAndNew(applied.getConfigurationEntry()).stream()
+        .anyMatch(peer -> peer.id() == leadership.memberId());
+  }
+
+  /** Whether this member's own log shows its removal. Ratis then closes itself. */
+  boolean leftLog() {
+    return wasMember && !leadership.member();
   }
 }

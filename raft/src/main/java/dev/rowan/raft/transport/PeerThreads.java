@@ -11,17 +11,27 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutorGroup;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of this module.
+ * The threads of this module. Ratis makes its own.
  *
- * @param raft owns the algorithm and all connections; never waits
+ * @param raft serves all connections and timeouts; never waits
+ * @param ratis makes the calls of Ratis that may wait for its lock or for the disk, in their order
+ * @param store stores applied entries once they have waited long enough
  * @param asked carry out the application's calls, each connection's in their order, so that these
  *     don't delay Raft
  * @param transfers write, send, fetch and check snapshots
  */
-public record PeerThreads(EventLoop raft, EventExecutorGroup asked, ExecutorService transfers)
+public record PeerThreads(
+    EventLoop raft,
+    ScheduledExecutorService ratis,
+    ScheduledExecutorService store,
+    EventExecutorGroup asked,
+    ExecutorService transfers)
     implements AutoCloseable {
   private static final int ASKED = 2;
   private static final int TRANSFERS = 2;
@@ -30,18 +40,22 @@ public record PeerThreads(EventLoop raft, EventExecutorGroup asked, ExecutorServ
   public static PeerThreads open() {
     return new PeerThreads(
         loop(named("rowan-raft")).next(),
+        single(named("rowan-ratis")),
+        single(named("rowan-store")),
         new DefaultEventExecutorGroup(ASKED, named("rowan-asked")),
         Executors.newFixedThreadPool(TRANSFERS, named("rowan-transfer")));
   }
 
-  /** The thread that writes and syncs the log. */
-  public static Thread.Builder.OfPlatform log() {
-    return Thread.ofPlatform().daemon().name("rowan-log");
+  /** One thread, which ignores new tasks after its shutdown. */
+  private static ScheduledExecutorService single(DefaultThreadFactory thread) {
+    var single = new ScheduledThreadPoolExecutor(1, thread, new ThreadPoolExecutor.DiscardPolicy());
+    single.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    return single;
   }
 
-  /** The thread that gives committed entries to the state machine. */
-  public static Thread.Builder.OfPlatform applier() {
-    return Thread.ofPlatform().daemon().name("rowan-applier");
+  /** A thread that closes Ratis, which may hang. */
+  public static Thread.Builder.OfPlatform closing() {
+    return Thread.ofPlatform().daemon().name("rowan-closing");
   }
 
   /** A thread that looks up a member's name, or checks a certificate's names. */
@@ -66,6 +80,8 @@ public record PeerThreads(EventLoop raft, EventExecutorGroup asked, ExecutorServ
   @Override
   public void close() {
     transfers.shutdownNow();
+    ratis.shutdownNow();
+    store.shutdown();
     var _ = asked.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
     raft.parent()
         .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)

@@ -2,30 +2,27 @@ package dev.rowan.raft.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.proto.raftpb.LogEntry;
+import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.Peer;
-import dev.rowan.raft.consensus.Configuration;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MembersFileTest {
   @TempDir Path folder;
 
-  private static LogEntry members(long index) {
+  private static LogEntryProto members(long index) {
     Peer peer = new Peer(index, "10.0.0.1:2380", Peer.Role.VOTER);
-    return LogEntry.newBuilder()
-        .setIndex(index)
-        .setMembers(Configuration.first(List.of(peer)).toMembers())
-        .build();
+    return Peers.entry(new LogPosition(0, index), List.of(peer));
   }
 
   private Segment segment(long... changes) {
-    List<LogEntry> entries =
+    List<LogEntryProto> entries =
         java.util.Arrays.stream(changes).mapToObj(MembersFileTest::members).toList();
-    return new Segment(SegmentFile.open(folder, 1), 50, new TreeMap<>(), entries, 0);
+    return new Segment(SegmentFile.open(folder, 1), 50, new TreeMap<>(), entries);
   }
 
   @Test

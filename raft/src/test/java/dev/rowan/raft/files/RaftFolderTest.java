@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.rowan.harness.Ports;
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.Asked;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Folders;
@@ -16,7 +15,6 @@ import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.Syncs;
-import dev.rowan.raft.consensus.Configuration;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,6 +28,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -136,24 +135,16 @@ class RaftFolderTest {
         .resolve("received-%d-%d".formatted(term, RECEIVED_INDEX));
   }
 
-  /** As version 0.1 leaves the log when a state was received and the log goes on behind it. */
+  /** As Ratis leaves the log when a state was received and the log goes on behind it. */
   private long logBehindReceived(Cluster cluster) throws IOException {
     SegmentFile open = openSegment(cluster);
     SegmentFile.Content content = open.read();
-    LogEntry last = Objects.requireNonNull(content.lastEntry());
-    open.cut(content.bytes());
-    Path folder = open.renamed(last.getIndex()).path().resolveSibling(".");
-    long index = RECEIVED_INDEX + 1;
+    LogEntryProto last = Objects.requireNonNull(content.lastEntry());
+    Entries.cut(open, content.bytes());
     Peer self = new Peer(1, cluster.address(1), Peer.Role.VOTER);
-    try (SegmentWriter writer = SegmentWriter.begin(SegmentFile.open(folder, index), 0)) {
-      writer.append(
-          LogEntry.newBuilder()
-              .setTerm(last.getTerm())
-              .setIndex(index)
-              .setMembers(Configuration.first(List.of(self)).toMembers())
-              .build());
-      writer.sync();
-    }
+    Path current = open.renamed(last.getIndex()).path().resolveSibling(".");
+    LogPosition next = new LogPosition(last.getTerm(), RECEIVED_INDEX + 1);
+    new LogFiles(current).append(Peers.entry(next, List.of(self)));
     return last.getTerm();
   }
 
@@ -314,10 +305,10 @@ class RaftFolderTest {
     Cluster cluster = used();
     cluster.ledger(1).persist();
     SegmentFile segment = openSegment(cluster);
-    segment.cut(60);
+    Entries.cut(segment, 60);
     SegmentFile.Content content = segment.read();
     if (content.damage() != null) {
-      segment.cut(content.bytes());
+      Entries.cut(segment, content.bytes());
     }
 
     try (cluster) {

@@ -3,19 +3,17 @@ package dev.rowan.raft.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.proto.raftpb.LogEntry;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Ledger;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.consensus.Configuration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,11 +87,7 @@ class ReplacedLogTest {
     Path file =
         new RaftFolder(cluster.config(1, RaftConfig.Start.NEW)).snapshots().resolve("from-1");
     Ledger.seed(file, "received", received);
-    LogEntry members =
-        LogEntry.newBuilder()
-            .setIndex(received.index())
-            .setMembers(new Configuration(0, cluster.ledger(1).peers(), List.of(), 0).toMembers())
-            .build();
+    LogEntryProto members = Peers.entry(received, cluster.ledger(1).peers());
     var _ = ReceivedState.keep(file, received, members);
     try (Stream<Path> log = Files.walk(cluster.folder(1).resolve("log"))) {
       for (Path each : log.sorted(Comparator.reverseOrder()).toList()) {

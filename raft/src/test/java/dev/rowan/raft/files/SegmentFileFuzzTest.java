@@ -2,11 +2,8 @@ package dev.rowan.raft.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.fuzz.Choices;
 import dev.rowan.fuzz.FileFuzzContract;
-import dev.rowan.proto.raftpb.LogEntry;
-import dev.rowan.proto.raftpb.Proposal;
 import dev.rowan.raft.files.SegmentFile.Content;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -41,12 +38,7 @@ class SegmentFileFuzzTest extends FileFuzzContract {
   /** An entry as it is written: its length, itself, and the checksum of both. */
   private static byte[] entry(long index, int dataBytes) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    LogEntry.newBuilder()
-        .setTerm(1)
-        .setIndex(index)
-        .setProposal(Proposal.newBuilder().setData(ByteString.copyFrom(new byte[dataBytes])))
-        .build()
-        .writeDelimitedTo(out);
+    Entries.proposal(index, new byte[dataBytes]).writeDelimitedTo(out);
     CRC32C crc = new CRC32C();
     crc.update(out.toByteArray());
     out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array());

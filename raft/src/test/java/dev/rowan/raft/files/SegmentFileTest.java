@@ -2,15 +2,14 @@ package dev.rowan.raft.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import dev.rowan.proto.raftpb.LogEntry;
-import dev.rowan.proto.raftpb.Proposal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,18 +29,9 @@ class SegmentFileTest {
 
   private SegmentFile tenEntries(int dataBytes, int reservedBytes) throws IOException {
     SegmentFile file = SegmentFile.open(folder, 1);
-    try (SegmentWriter writer = SegmentWriter.begin(file, reservedBytes)) {
-      for (long index = 1; index <= 10; index++) {
-        ByteString data = ByteString.copyFromUtf8("x".repeat(dataBytes));
-        writer.append(
-            LogEntry.newBuilder()
-                .setTerm(1)
-                .setIndex(index)
-                .setProposal(Proposal.newBuilder().setData(data))
-                .build());
-      }
-      writer.sync();
-    }
+    byte[] data = "x".repeat(dataBytes).getBytes(StandardCharsets.UTF_8);
+    file.write(LongStream.rangeClosed(1, 10).mapToObj(i -> Entries.proposal(i, data)).toList());
+    Files.write(file.path(), new byte[reservedBytes], StandardOpenOption.APPEND);
     return file;
   }
 

@@ -3,13 +3,8 @@ package dev.rowan.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Parser;
 import dev.rowan.fuzz.Choices;
 import dev.rowan.fuzz.FuzzContract;
-import dev.rowan.proto.raftpb.AppendRequest;
-import dev.rowan.proto.raftpb.ElectRequest;
-import dev.rowan.proto.raftpb.SnapshotRequest;
-import dev.rowan.proto.raftpb.VoteRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -17,6 +12,11 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 
 /** What members send each other, in whatever pieces it arrives. */
 class FrameFuzzTest extends FuzzContract {
@@ -24,10 +24,10 @@ class FrameFuzzTest extends FuzzContract {
 
   private static final List<Parser<?>> MESSAGES =
       List.of(
-          VoteRequest.parser(),
-          AppendRequest.parser(),
-          SnapshotRequest.parser(),
-          ElectRequest.parser());
+          RequestVoteRequestProto.parser(),
+          AppendEntriesRequestProto.parser(),
+          InstallSnapshotRequestProto.parser(),
+          StartLeaderElectionRequestProto.parser());
 
   @Override
   protected void read(byte[] input) {

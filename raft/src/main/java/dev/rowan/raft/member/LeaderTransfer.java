@@ -1,0 +1,85 @@
+package dev.rowan.raft.member;
+
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.RaftException;
+import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Ratis;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** Hands leadership over to another voter. Any thread; the Raft thread checks the progress. */
+final class LeaderTransfer {
+  private static final long RETRY_MILLIS = 20;
+
+  private final Leadership leadership;
+  private final Ratis ratis;
+  private final ScheduledExecutorService thread;
+  private final RaftConfig.Timing timing;
+
+  LeaderTransfer(
+      RaftConfig.Timing timing,
+      Leadership leadership,
+      Ratis ratis,
+      ScheduledExecutorService thread) {
+    this.timing = timing;
+    this.leadership = leadership;
+    this.ratis = ratis;
+    this.thread = thread;
+  }
+
+  /** See {@link RaftMember#transferLeadership}. */
+  CompletableFuture<Void> to(long peerId) {
+    if (!leadership.members().voter(peerId)) {
+      return CompletableFuture.failedFuture(new RaftException.ChangeRefused("it is no voter"));
+    }
+    if (!leadership.leads()) {
+      return CompletableFuture.failedFuture(
+          new RaftException.ChangeRefused("this member doesn't lead"));
+    }
+    CompletableFuture<Void> moved = new CompletableFuture<>();
+    begin(peerId, moved, System.nanoTime() + timing.proposal().toNanos());
+    return moved;
+  }
+
+  /**
+   * Waits until Ratis can hand over, and the other member answers. Writes wait only from then on.
+   */
+  private void begin(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
+    if (leadership.leadsReady() && answers(peerId)) {
+      var _ =
+          ratis
+              .administration()
+              .transfer(peerId)
+              .whenComplete((done, failure) -> end(peerId, moved, deadlineNanos));
+    } else if (leadership.leads() && System.nanoTime() - deadlineNanos < 0) {
+      later(() -> begin(peerId, moved, deadlineNanos));
+    } else {
+      end(peerId, moved, deadlineNanos);
+    }
+  }
+
+  private boolean answers(long peerId) {
+    return peerId == leadership.memberId()
+        || ratis.progress().stream()
+            .filter(other -> other.peerId() == peerId)
+            .anyMatch(other -> other.sinceContact().compareTo(timing.election()) < 0);
+  }
+
+  /** With slow disks, the election outlasts Ratis' patience. */
+  private void end(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
+    long leader = leadership.leaderId();
+    if (leader == peerId) {
+      moved.complete(null);
+    } else if (leader == 0 && System.nanoTime() - deadlineNanos < 0) {
+      later(() -> end(peerId, moved, deadlineNanos));
+    } else {
+      moved.completeExceptionally(new RaftException.UnknownOutcome("the other doesn't lead yet"));
+    }
+  }
+
+  private void later(Runnable step) {
+    var _ = thread.schedule(step, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+  }
+}

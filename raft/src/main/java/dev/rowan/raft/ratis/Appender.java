@@ -1,0 +1,334 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.PeerProgress;
+import dev.rowan.raft.files.Peers;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the leader's entries to one other member, on a thread of Ratis.
+ *
+ * <p>At most one append with entries is under way. Further entries go with the next one, so a busy
+ * quorum needs one fsync for many entries. At the same time one heartbeat may be under way, which
+ * has no entries but the commit index. It is sent as soon as the commit index moves, because the
+ * other member answers its clients only once it knows. It also reaches a member whose disk is slow.
+ */
+final class Appender extends LogAppenderBase {
+  private final Leadership leadership;
+  private final PeerRpc rpc;
+  private final long peerId;
+  private final long heartbeatNanos;
+  private final long bytesMax;
+  private final Semaphore wake = new Semaphore(0);
+
+  /** Handlers of replies that have arrived. */
+  private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
+
+  private volatile long heardNanos = System.nanoTime();
+
+  /** Entries or the offer of a snapshot. */
+  private boolean entriesUnderWay;
+
+  private boolean heartbeatUnderWay;
+  private long heartbeatDueNanos = System.nanoTime();
+  private long silentUntilNanos = System.nanoTime();
+  private long commitSent = RaftLog.INVALID_LOG_INDEX;
+
+  Appender(
+      Leadership leadership,
+      LeaderState leader,
+      FollowerInfo follower,
+      PeerRpc rpc,
+      Duration heartbeat) {
+    super(leadership.division(), leader, follower);
+    this.leadership = leadership;
+    this.rpc = rpc;
+    peerId = Peers.id(follower.getId());
+    heartbeatNanos = heartbeat.toNanos();
+    RaftProperties properties = leadership.division().getRaftServer().getProperties();
+    bytesMax = RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize();
+    // Otherwise Ratis adds no member that got the whole log without a snapshot.
+    follower.setAttemptedToInstallSnapshot();
+  }
+
+  PeerProgress progress() {
+    Duration silence = Duration.ofNanos(System.nanoTime() - heardNanos);
+    return new PeerProgress(peerId, getFollower().getMatchIndex(), silence);
+  }
+
+  @Override
+  public long getCallId() {
+    return CallId.get();
+  }
+
+  @Override
+  public Comparator<Long> getCallIdComparator() {
+    return CallId.getComparator();
+  }
+
+  /** Ratis' own signal is lost if the thread isn't waiting at that moment. */
+  @Override
+  public void notifyLogAppender() {
+    if (wake.availablePermits() == 0) {
+      wake.release();
+    }
+  }
+
+  @Override
+  public void run() throws InterruptedException {
+    try {
+      rpc.syncVote();
+      while (isRunning()) {
+        for (Runnable reply = replies.poll(); reply != null; reply = replies.poll()) {
+          reply.run();
+        }
+        if (System.nanoTime() - silentUntilNanos >= 0) {
+          sendEntries();
+          sendHeartbeat();
+        }
+        endStaging();
+        var _ = wake.tryAcquire(waitNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      // Ratis would start another appender, which would fail too.
+      if (isRunning()) {
+        rpc.failed(e);
+      }
+    }
+  }
+
+  private long waitNanos() {
+    long now = System.nanoTime();
+    long due = heartbeatUnderWay ? heartbeatNanos : heartbeatDueNanos - now;
+    return Math.max(due, silentUntilNanos - now);
+  }
+
+  /**
+   * Ratis checks a new member's progress only while the leader is idle, or when the member answers.
+   * And it takes an added learner for new until the term ends: a later change that fails would stop
+   * this appender.
+   */
+  private void endStaging() {
+    if (!getLeaderState().isFollowerBootstrapping(getFollower())) {
+      return;
+    }
+    if (leadership.members().member(peerId)) {
+      try {
+        Method caughtUp = getFollower().getClass().getDeclaredMethod("catchUp");
+        caughtUp.setAccessible(true);
+        caughtUp.invoke(getFollower());
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError("this version of Ratis has other internals", e);
+      }
+    }
+    getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+  }
+
+  private void sendEntries() throws IOException {
+    long first = getFollower().getNextIndex();
+    if (entriesUnderWay || first >= getRaftLog().getNextIndex()) {
+      return;
+    }
+    TermIndex previous = getPrevious(first);
+    boolean follows = previous != null || first == getFollower().getMatchIndex() + 1 || first == 0;
+    List<LogEntryProto> entries = follows ? read(first) : List.of();
+    entriesUnderWay = true;
+    if (entries.isEmpty()) {
+      offerSnapshot();
+      return;
+    }
+    long last = first + entries.size() - 1;
+    take(
+        append(entries, previous, last),
+        reply -> {
+          entriesUnderWay = false;
+          answered(reply, first, last);
+        });
+  }
+
+  /** Reads as many entries as fit into an append; none if the first one was deleted. */
+  private List<LogEntryProto> read(long first) throws IOException {
+    RaftLog log = getRaftLog();
+    List<LogEntryProto> entries = new ArrayList<>();
+    long bytes = 0;
+    for (long index = first, end = log.getNextIndex(); index < end; index++) {
+      LogEntryProto entry = entry(log, index);
+      bytes += entry == null ? 0 : entry.getSerializedSize() + Long.BYTES;
+      if (entry == null || (bytes > bytesMax && !entries.isEmpty())) {
+        break;
+      }
+      entries.add(entry);
+    }
+    return entries;
+  }
+
+  /** Returns null if the entry was deleted. Fails if its file is missing or damaged. */
+  private static @Nullable LogEntryProto entry(RaftLog log, long index) throws IOException {
+    try {
+      LogEntryProto entry = log.get(index);
+      if (entry != null || index < log.getStartIndex()) {
+        return entry;
+      }
+      throw new IOException("entry " + index + " is missing in its file");
+    } catch (IOException e) {
+      if (index < log.getStartIndex()) {
+        return null;
+      }
+      throw new IOException("Raft's log is damaged at entry " + index + ": " + e.getMessage(), e);
+    }
+  }
+
+  private void sendHeartbeat() {
+    long first = getFollower().getNextIndex();
+    long news = Math.min(getRaftLog().getLastCommittedIndex(), first - 1);
+    boolean due = System.nanoTime() - heartbeatDueNanos >= 0;
+    if (heartbeatUnderWay || (!due && news <= commitSent)) {
+      return;
+    }
+    heartbeatUnderWay = true;
+    heartbeatDueNanos = System.nanoTime() + heartbeatNanos;
+    TermIndex previous = getPrevious(first);
+    take(
+        append(List.of(), previous, first - 1),
+        reply -> {
+          heartbeatUnderWay = false;
+          answered(reply, previous == null ? 0 : first, RaftLog.INVALID_LOG_INDEX);
+        });
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> append(
+      List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
+    commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
+    long call = CallId.getAndIncrement();
+    return rpc.append(
+        peerId,
+        getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call));
+  }
+
+  /** Runs a handler once the reply is there. It gets null if the call failed. */
+  private <T> void take(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
+    var _ =
+        call.whenComplete((reply, failure) -> {
+          replies.add(() -> handler.accept(reply));
+          notifyLogAppender();
+        });
+  }
+
+  /**
+   * Handles the answer to entries, or to a heartbeat.
+   *
+   * @param first the entry behind the one that the request named as the previous
+   * @param last the last entry that was sent; -1 for a heartbeat
+   */
+  private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
+    if (reply == null) {
+      pause();
+      return;
+    }
+    heard();
+    switch (reply.getResult()) {
+      case SUCCESS -> matches(last >= 0 ? last : durable(first - 1, reply));
+      case INCONSISTENCY -> {
+        if (!entriesUnderWay) {
+          differs(first, reply.getNextIndex());
+        }
+      }
+      case NOT_LEADER, UNRECOGNIZED -> deposed(reply.getTerm());
+    }
+  }
+
+  /**
+   * How much of the log up to an entry is on the other member's disk, from its answer to a
+   * heartbeat. The member has the entry, but perhaps only in memory. Its commit index needs no
+   * proof, and is all that members of version 0.1 send.
+   */
+  private static long durable(long index, AppendEntriesReplyProto reply) {
+    return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));
+  }
+
+  private void matches(long index) {
+    getFollower().updateNextIndex(index + 1);
+    if (getFollower().updateMatchIndex(index)) {
+      getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+    }
+  }
+
+  private void differs(long first, long wanted) {
+    FollowerInfo follower = getFollower();
+    if (first == follower.getMatchIndex() + 1 && wanted < first) {
+      // It has lost its disk.
+      follower.setSnapshotIndex(wanted - 1);
+    }
+    follower.setNextIndex(getNextIndexForInconsistency(first, wanted));
+    commitSent = RaftLog.INVALID_LOG_INDEX;
+  }
+
+  private void offerSnapshot() {
+    RaftLog log = getRaftLog();
+    TermIndex first = log.getTermIndex(log.getStartIndex());
+    TermIndex start = first == null ? TermIndex.valueOf(0, log.getStartIndex()) : first;
+    take(
+        rpc.offer(peerId, newInstallSnapshotNotificationRequest(start)),
+        reply -> {
+          entriesUnderWay = false;
+          offered(reply, start.getIndex());
+        });
+  }
+
+  private void offered(@Nullable InstallSnapshotReplyProto reply, long start) {
+    if (reply == null) {
+      pause();
+      return;
+    }
+    heard();
+    switch (reply.getResult()) {
+      case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
+        getFollower().setSnapshotIndex(reply.getSnapshotIndex());
+        getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+        if (reply.getSnapshotIndex() + 1 < start) {
+          pause();
+        }
+      }
+      case NOT_LEADER -> deposed(reply.getTerm());
+      default -> pause();
+    }
+  }
+
+  private void heard() {
+    heardNanos = System.nanoTime();
+    getFollower().updateLastRpcResponseTime();
+  }
+
+  private void deposed(long term) {
+    var _ = onFollowerTerm(term);
+    pause();
+  }
+
+  /** Sends nothing to the member for one heartbeat. */
+  private void pause() {
+    commitSent = RaftLog.INVALID_LOG_INDEX;
+    silentUntilNanos = System.nanoTime() + heartbeatNanos;
+  }
+}

@@ -1,0 +1,101 @@
+package dev.rowan.raft.ratis;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
+import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends entries to Ratis' log while this member leads. Any thread; may wait for Ratis' lock while
+ * leadership changes.
+ */
+public final class Intake {
+  private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
+
+  private final Leadership leadership;
+  private final ClientId client = ClientId.randomId();
+
+  /** Term in which an entry may be in the log or not. Nothing more is appended in it. */
+  private long closedTerm;
+
+  private long calls;
+
+  /** What became of an append. */
+  public enum Appended {
+    YES,
+    /** This member doesn't lead in the entry's term, or not yet. The log doesn't have the entry. */
+    NOT_LEADING,
+    /** The log may have the entry. */
+    UNKNOWN
+  }
+
+  public Intake(Leadership leadership) {
+    this.leadership = leadership;
+  }
+
+  /** Whether this member leads in a term and can append. */
+  public synchronized boolean leads(long term) {
+    return term != closedTerm
+        && leadership.leadsReady()
+        && leadership.term() == term
+        && leadership.member();
+  }
+
+  /** Appends an entry, which is copied before this returns. */
+  public synchronized Appended append(EntryHeader header, ByteString entry) {
+    if (!leads(header.term())) {
+      return Appended.NOT_LEADING;
+    }
+    Appended appended = appended(submit(header.before(entry)));
+    if (appended == Appended.UNKNOWN) {
+      closedTerm = header.term();
+    }
+    return appended;
+  }
+
+  /** Calls the division. The server around it changes threads with each call. */
+  private CompletableFuture<RaftClientReply> submit(byte[] data) {
+    RaftServer.Division division = leadership.division();
+    RaftClientRequest request =
+        RaftClientRequest.newBuilder()
+            .setClientId(client)
+            .setServerId(division.getId())
+            .setGroupId(division.getMemberId().getGroupId())
+            .setCallId(++calls)
+            .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(data)))
+            .setType(RaftClientRequest.writeRequestType())
+            .build();
+    try {
+      return ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request);
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Ratis may refuse an entry that it has appended, if it stops leading at that moment. */
+  private static Appended appended(CompletableFuture<RaftClientReply> reply) {
+    if (!reply.isDone()) {
+      return Appended.YES;
+    }
+    Throwable refusal =
+        reply.isCompletedExceptionally() ? reply.exceptionNow() : reply.resultNow().getException();
+    return switch (refusal) {
+      case null -> Appended.YES;
+      case LeaderNotReadyException _, LeaderSteppingDownException _ -> Appended.NOT_LEADING;
+      default -> {
+        LOG.info("this member appends nothing more in this term: {}", refusal.toString());
+        yield Appended.UNKNOWN;
+      }
+    };
+  }
+}

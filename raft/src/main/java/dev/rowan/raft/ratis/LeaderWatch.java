@@ -1,0 +1,69 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.PeerProgress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out when a leader should step down. Ratis commits nothing that the leader's own disk lacks,
+ * and keeps such a leader. It notices a lost majority only while no entry is written.
+ *
+ * <p>The Raft thread checks; any thread may ask {@link #diskStalls}.
+ */
+final class LeaderWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
+  private static final int STALLED_ELECTIONS = 5;
+
+  private final Leadership leadership;
+  private final Duration election;
+  private long flushed = -1;
+
+  /** When the disk last had all entries, or got more. */
+  private long progressNanos = System.nanoTime();
+
+  private volatile boolean diskStalls;
+
+  LeaderWatch(Leadership leadership, Duration election) {
+    this.leadership = leadership;
+    this.election = election;
+  }
+
+  /** Whether entries have waited for the disk for several election timeouts. */
+  boolean diskStalls() {
+    return diskStalls;
+  }
+
+  /** Returns whether this member leads and should stop. Called once a heartbeat. */
+  boolean shouldStepDown(List<PeerProgress> others) {
+    checkDisk();
+    // A new leader's appenders start a moment after it.
+    if (!leadership.leads() || others.isEmpty()) {
+      return false;
+    }
+    Map<Long, Long> answering =
+        others.stream()
+            .filter(other -> other.sinceContact().compareTo(election.multipliedBy(2)) <= 0)
+            .collect(Collectors.toMap(PeerProgress::peerId, PeerProgress::matchIndex));
+    Members members = leadership.members();
+    if (diskStalls && members.majority(id -> answering.getOrDefault(id, -1L) > flushed)) {
+      LOG.warn("this leader's disk doesn't answer, so another member should lead");
+      return true;
+    }
+    return answering.size() < others.size()
+        && !members.majority(id -> id == leadership.memberId() || answering.containsKey(id));
+  }
+
+  private void checkDisk() {
+    long now = System.nanoTime();
+    long before = flushed;
+    flushed = leadership.log().getFlushIndex();
+    if (flushed != before || flushed >= leadership.last().index()) {
+      progressNanos = now;
+    }
+    diskStalls = now - progressNanos > STALLED_ELECTIONS * election.toNanos();
+  }
+}

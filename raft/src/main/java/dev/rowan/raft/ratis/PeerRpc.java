@@ -1,0 +1,200 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.PeerProgress;
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.transport.Frame;
+import dev.rowan.raft.transport.Payload;
+import dev.rowan.raft.transport.PeerError;
+import dev.rowan.raft.transport.PeerLinks;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
+import org.jspecify.annotations.Nullable;
+
+/** Sends Ratis' messages to other members over {@link PeerLinks}. Any thread. */
+final class PeerRpc implements RaftServerRpc, ServerFactory {
+  private static final RpcType TYPE = new PeerRpcType();
+
+  /** Size above which a message would delay heartbeats that come after it. */
+  private static final int LARGE_BYTES = 1 << 16;
+
+  private final RaftConfig.Timing timing;
+  private final Leadership leadership;
+  private final PeerLinks links;
+  private final Votes votes;
+  private final Consumer<Throwable> failed;
+
+  /** The newest appender for each other member, from this or an earlier term as the leader. */
+  private final Map<RaftPeerId, Appender> appenders = new ConcurrentHashMap<>();
+
+  /** The members whose addresses the links have; null while Ratis replays old ones. */
+  private @Nullable Members addressed;
+
+  PeerRpc(
+      RaftConfig.Timing timing,
+      Leadership leadership,
+      PeerLinks links,
+      Votes votes,
+      Consumer<Throwable> failed) {
+    this.timing = timing;
+    this.leadership = leadership;
+    this.links = links;
+    this.votes = votes;
+    this.failed = failed;
+  }
+
+  /** The progress of the members that get entries from here. */
+  List<PeerProgress> progress() {
+    return appenders.values().stream()
+        .filter(Appender::isRunning)
+        .map(Appender::progress)
+        .sorted(Comparator.comparingLong(PeerProgress::peerId))
+        .toList();
+  }
+
+  @Override
+  public LogAppender newLogAppender(
+      RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+    Appender appender = new Appender(leadership, state, follower, this, timing.heartbeat());
+    appenders.put(follower.getId(), appender);
+    return appender;
+  }
+
+  /** Called once Ratis has read its log. */
+  @Override
+  public synchronized void start() {
+    addressed = Members.NONE;
+    updateAddresses();
+  }
+
+  @Override
+  public void addRaftPeers(Collection<RaftPeer> peers) {
+    updateAddresses();
+  }
+
+  /** Gives the links the addresses of the newest members. Ratis doesn't report each change. */
+  synchronized void updateAddresses() {
+    if (addressed != null && !addressed.equals(leadership.members())) {
+      Members newest = leadership.members();
+      addressed = newest;
+      Map<Long, String> addresses = new HashMap<>();
+      newest.all().forEach(peer -> addresses.put(peer.id(), peer.address()));
+      addresses.remove(leadership.memberId());
+      addresses.forEach(links::address);
+    }
+  }
+
+  @Override
+  public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+    return votes.ask(request);
+  }
+
+  /** Makes the leader's vote for itself durable. A sole voter has asked nobody for another. */
+  void syncVote() throws IOException {
+    votes.sync(leadership.term());
+  }
+
+  void failed(Throwable cause) {
+    failed.accept(cause);
+  }
+
+  CompletableFuture<AppendEntriesReplyProto> append(long to, AppendEntriesRequestProto request) {
+    return call(to, Frame.APPEND, request, AppendEntriesReplyProto.parser());
+  }
+
+  CompletableFuture<InstallSnapshotReplyProto> offer(long to, InstallSnapshotRequestProto request) {
+    return call(to, Frame.SNAPSHOT_NOTICE, request, InstallSnapshotReplyProto.parser());
+  }
+
+  @Override
+  public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
+      throws IOException {
+    long to = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
+    return await(call(to, Frame.ELECT, request, StartLeaderElectionReplyProto.parser()));
+  }
+
+  private <T> CompletableFuture<T> call(long to, byte kind, MessageLite request, Parser<T> parser) {
+    Payload message = Payload.of(request);
+    Function<ByteBuf, T> decoder = body -> Payload.parse(body, parser);
+    return message.size() > LARGE_BYTES
+        ? links.callLarge(to, kind, message, timing.proposal(), decoder)
+        : links.call(to, kind, message, timing.election().multipliedBy(2), decoder);
+  }
+
+  /** Waits for a call, which has a time limit of its own. */
+  static <T> T await(CompletableFuture<T> reply) throws IOException {
+    try {
+      return reply.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    } catch (ExecutionException | CancellationException e) {
+      throw PeerError.of(e);
+    }
+  }
+
+  @Override
+  public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) {
+    throw new UnsupportedOperationException("the Appender sends entries");
+  }
+
+  @Override
+  public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) {
+    throw new UnsupportedOperationException("the Appender offers snapshots");
+  }
+
+  @Override
+  public RaftServerRpc newRaftServerRpc(RaftServer server) {
+    return this;
+  }
+
+  @Override
+  public RpcType getRpcType() {
+    return TYPE;
+  }
+
+  /** Ratis needs it only to describe a member that isn't among the members yet. */
+  @Override
+  public InetSocketAddress getInetSocketAddress() {
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  }
+
+  @Override
+  public void handleException(RaftPeerId peer, Exception thrown, boolean reconnect) {}
+
+  @Override
+  public void close() {}
+}

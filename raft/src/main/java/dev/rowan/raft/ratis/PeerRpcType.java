@@ -1,0 +1,20 @@
+package dev.rowan.raft.ratis;
+
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+
+/** Gives {@link PeerRpc} to Ratis, which makes this object by reflection, from the class name. */
+public final class PeerRpcType implements RpcType {
+  public static final String FACTORY = "rowan.peers";
+
+  @Override
+  public String name() {
+    return getClass().getName();
+  }
+
+  @Override
+  public RpcFactory newFactory(Parameters parameters) {
+    return parameters.getNonNull(FACTORY, PeerRpc.class);
+  }
+}

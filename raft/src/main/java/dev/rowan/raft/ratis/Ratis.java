@@ -1,0 +1,277 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.PeerProgress;
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.LogFiles;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.SnapshotFiles;
+import dev.rowan.raft.transport.Frame;
+import dev.rowan.raft.transport.Payload;
+import dev.rowan.raft.transport.PeerError;
+import dev.rowan.raft.transport.PeerLinks;
+import dev.rowan.raft.transport.PeerThreads;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.function.CheckedSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Apache Ratis with its adapters: starts it, brings it other members' messages, and closes it. */
+public final class Ratis implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Ratis.class);
+
+  /** Ratis waits three seconds for its log's thread. */
+  private static final Duration CLOSE_MAX = Duration.ofSeconds(5);
+
+  private final Leadership leadership;
+  private final ScheduledExecutorService thread;
+  private final Events events;
+  private final LeaderWatch watch;
+  private final Votes votes;
+  private final PeerRpc rpc;
+  private final LogRetention retention;
+  private final Applier applier;
+  private final RatisStateMachine stateMachine;
+  private final LeaderAppends appends;
+  private final SnapshotOffers offers;
+  private final Administration administration;
+  private final LogEvents logEvents;
+  private final RaftServer server;
+
+  /** Guarded by this object. */
+  private @Nullable Thread closing;
+
+  /** Receives what happens in Ratis. No method may wait. */
+  public interface Events {
+    /** An entry was applied or skipped. {@code header} is null for Ratis' own entries. */
+    void applied(LogPosition position, @Nullable EntryHeader header);
+
+    /** A snapshot was installed. */
+    void installed();
+
+    /** The leader or the term may have changed. */
+    void leadershipChanged();
+
+    /** The member can't continue. */
+    void failed(Throwable cause);
+  }
+
+  /** What Ratis needs of its member. */
+  public record Surroundings(
+      RaftConfig config,
+      RaftFolder folder,
+      PeerThreads threads,
+      PeerLinks links,
+      SnapshotFiles snapshots,
+      RaftMeasures measures,
+      Events events) {}
+
+  /** Makes Ratis, which doesn't run yet. */
+  public Ratis(Surroundings around, Leadership leadership, RaftStateMachine machine, FoundLog found)
+      throws IOException {
+    RaftConfig config = around.config;
+    LogFiles files = around.folder.files();
+    Duration election = config.timing().election();
+    this.leadership = leadership;
+    thread = around.threads.ratis();
+    events = around.events;
+    watch = new LeaderWatch(leadership, election);
+    votes = new Votes(election, leadership, around.links, files, watch::diskStalls);
+    rpc = new PeerRpc(config.timing(), leadership, around.links, votes, events::failed);
+    retention =
+        new LogRetention(
+            config.limits(),
+            leadership,
+            files,
+            wanted -> around.snapshots.deletable(wanted, progress()));
+    applier =
+        new Applier(machine, found.applied(), retention, files, around.threads.store(), events);
+    stateMachine = new RatisStateMachine(applier, found, events);
+    appends = new LeaderAppends(leadership, events::failed);
+    offers =
+        new SnapshotOffers(
+            leadership, appends, stateMachine, around.snapshots, files, around.links, thread);
+    administration = new Administration(config, leadership, thread);
+    logEvents = new LogEvents(config, files, around.measures);
+    server = build(config, around.folder);
+    leadership.attach(server.getDivision(Peers.group(config.clusterId())));
+  }
+
+  private RaftServer build(RaftConfig config, RaftFolder folder) throws IOException {
+    // A member that joins begins as a learner. A voter without a quorum would close itself.
+    RaftPeer joining =
+        RaftPeer.newBuilder()
+            .setId(Peers.id(config.memberId()))
+            .setStartupRole(RaftPeerRole.LISTENER)
+            .build();
+    List<RaftPeer> first =
+        config.start() == RaftConfig.Start.JOIN
+            ? List.of(joining)
+            : config.peers().stream().map(peer -> Peers.of(peer, 0)).toList();
+    Parameters parameters = new Parameters();
+    parameters.put(PeerRpcType.FACTORY, rpc, PeerRpc.class);
+    return RaftServer.newBuilder()
+        .setServerId(Peers.id(config.memberId()))
+        .setGroup(RaftGroup.valueOf(Peers.group(config.clusterId()), first))
+        .setOption(RaftStorage.StartupOption.RECOVER)
+        .setStateMachine(stateMachine)
+        .setProperties(RatisProperties.of(config, folder))
+        .setParameters(parameters)
+        .build();
+  }
+
+  public void start() throws IOException {
+    server.start();
+    // The log may have grown over several short runs.
+    retention.deleteThrough(applier.persisted().index());
+  }
+
+  /** Does what is due. Called by the Raft thread, once a heartbeat. */
+  public void tick() {
+    rpc.updateAddresses();
+    if (watch.shouldStepDown(progress())) {
+      administration.stepDown();
+    }
+    if (offers.waiting()) {
+      thread.execute(offers::discardIfNeedless);
+    }
+  }
+
+  /** Answers one of Ratis' messages from another member. Called by the Raft thread. */
+  public CompletableFuture<Payload> answer(byte kind, long from, ByteBuf body) {
+    return switch (kind) {
+      case Frame.APPEND -> append(Payload.parse(body, AppendEntriesRequestProto.parser()));
+      case Frame.VOTE -> {
+        RequestVoteRequestProto request = Payload.parse(body, RequestVoteRequestProto.parser());
+        yield later(() -> votes.answer(from, request)).thenApply(Payload::of);
+      }
+      case Frame.SNAPSHOT_NOTICE -> {
+        var offer = Payload.parse(body, InstallSnapshotRequestProto.parser());
+        abandonElectionFor(offer.getLeaderTerm());
+        yield later(() -> offers.answer(from, offer)).thenApply(Payload::of);
+      }
+      case Frame.ELECT -> {
+        var request = Payload.parse(body, StartLeaderElectionRequestProto.parser());
+        yield later(() -> elect(request)).thenApply(Payload::of);
+      }
+      default -> throw new IllegalArgumentException("no message of Ratis: " + kind);
+    };
+  }
+
+  private CompletableFuture<Payload> append(AppendEntriesRequestProto request) {
+    abandonElectionFor(request.getLeaderTerm());
+    return CompletableFuture.completedFuture(request).thenComposeAsync(this::appendNow, thread);
+  }
+
+  private CompletableFuture<Payload> appendNow(AppendEntriesRequestProto request) {
+    try {
+      return appends.append(request).thenApply(Payload::of);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void abandonElectionFor(long leaderTerm) {
+    if (leaderTerm >= leadership.term()) {
+      votes.abandonElection();
+    }
+  }
+
+  private StartLeaderElectionReplyProto elect(StartLeaderElectionRequestProto request)
+      throws IOException {
+    if (!votes.mayStand()) {
+      throw new PeerError(PeerError.Code.REFUSED, "this member's disk doesn't answer");
+    }
+    return ((RaftServerProtocol) leadership.division()).startLeaderElection(request);
+  }
+
+  private <T> CompletableFuture<T> later(CheckedSupplier<T, IOException> call) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return call.get();
+          } catch (IOException e) {
+            throw new CompletionException(e);
+          }
+        },
+        thread);
+  }
+
+  public Votes votes() {
+    return votes;
+  }
+
+  public Administration administration() {
+    return administration;
+  }
+
+  /** The last entry that the state machine has applied. */
+  public long appliedIndex() {
+    return applier.applied().index();
+  }
+
+  /** The entry with the members at a committed one; null if none are known. */
+  public @Nullable LogEntryProto membersAt(long index) {
+    return stateMachine.membersAt(index);
+  }
+
+  /** The progress of the other members; empty unless this one leads. */
+  public List<PeerProgress> progress() {
+    return rpc.progress();
+  }
+
+  /** Begins to close Ratis, and returns the thread that does it. */
+  public synchronized Thread beginClosing() {
+    if (closing == null) {
+      closing = PeerThreads.closing().start(this::closeNow);
+    }
+    return closing;
+  }
+
+  private void closeNow() {
+    applier.close();
+    votes.abandonElection();
+    try (logEvents) {
+      server.close();
+    } catch (IOException e) {
+      LOG.warn("Raft's log was not closed properly", e);
+    }
+  }
+
+  /** Ratis hangs if it evicts entries from its cache while it closes. Then it is left alone. */
+  @Override
+  public void close() {
+    applier.close();
+    try {
+      if (!beginClosing().join(CLOSE_MAX)) {
+        LOG.warn("Raft's log doesn't close; its folder stays locked until the process ends");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

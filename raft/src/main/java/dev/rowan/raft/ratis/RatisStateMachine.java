@@ -1,0 +1,183 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.ReceivedState;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.function.CheckedSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives committed entries to the {@link Applier}, on Ratis' thread {@code …-StateMachineUpdater}.
+ *
+ * <p>The "latest snapshot" that Ratis asks for is only the position up to which the state is
+ * durable. After a start Ratis applies entries from there. A file is written when a member needs
+ * one.
+ */
+final class RatisStateMachine extends BaseStateMachine {
+  private static final CompletableFuture<Message> DONE =
+      CompletableFuture.completedFuture(Message.EMPTY);
+
+  private final Applier applier;
+  private final Ratis.Events events;
+
+  /** The entries with members, from the one that counts for the oldest possible snapshot. */
+  private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
+
+  private volatile LifeCycle.State state = LifeCycle.State.RUNNING;
+
+  /** A snapshot that Ratis may take during {@link #offer}. */
+  private volatile @Nullable ReceivedState offered;
+
+  /** A snapshot that Ratis has taken, and the state machine hasn't installed yet. */
+  private volatile @Nullable ReceivedState taken;
+
+  RatisStateMachine(Applier applier, FoundLog found, Ratis.Events events) {
+    this.applier = applier;
+    this.events = events;
+    if (found.members() != null) {
+      members.put(found.members().getIndex(), found.members());
+    }
+    advance(found.applied());
+  }
+
+  private void advance(LogPosition position) {
+    setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
+  }
+
+  /** The members at a committed entry, or later committed ones; null if none are known. */
+  @Nullable LogEntryProto membersAt(long index) {
+    Map.Entry<Long, LogEntryProto> known = members.floorEntry(index);
+    known = known == null ? members.firstEntry() : known;
+    return known == null ? null : known.getValue();
+  }
+
+  @Override
+  public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
+    LogEntryProto entry = transaction.getLogEntry();
+    applier.apply(entry);
+    advance(new LogPosition(entry.getTerm(), entry.getIndex()));
+    return DONE;
+  }
+
+  /** Called before {@link #notifyTermIndexUpdated}, and for the members of a snapshot. */
+  @Override
+  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto changed) {
+    members.put(
+        index,
+        LogEntryProto.newBuilder()
+            .setTerm(term)
+            .setIndex(index)
+            .setConfigurationEntry(changed)
+            .build());
+  }
+
+  @Override
+  public void notifyTermIndexUpdated(long term, long index) {
+    LogEntryProto empty = LogEntryProto.newBuilder().setTerm(term).setIndex(index).build();
+    applier.apply(members.getOrDefault(index, empty));
+    advance(new LogPosition(term, index));
+  }
+
+  @Override
+  public @Nullable SnapshotInfo getLatestSnapshot() {
+    LogPosition durable = applier.persisted();
+    return durable.index() < 0 ? null : new Durable(durable);
+  }
+
+  private record Durable(LogPosition position) implements SnapshotInfo {
+    @Override
+    public TermIndex getTermIndex() {
+      return TermIndex.valueOf(position.term(), position.index());
+    }
+
+    @Override
+    public List<FileInfo> getFiles() {
+      return List.of();
+    }
+  }
+
+  @Override
+  public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void notifyLeaderReady() {
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void notifyNotLeader(Collection<TransactionContext> pending) {
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
+    events.failed(cause);
+  }
+
+  /** Makes a call of Ratis in which it may take a snapshot. */
+  <T> T offer(ReceivedState snapshot, LogEntryProto there, CheckedSupplier<T, IOException> call)
+      throws IOException {
+    members.put(there.getIndex(), there);
+    offered = snapshot;
+    try {
+      return call.get();
+    } finally {
+      offered = null;
+    }
+  }
+
+  boolean installing() {
+    return taken != null;
+  }
+
+  @Override
+  public CompletableFuture<@Nullable TermIndex> notifyInstallSnapshotFromLeader(
+      RoleInfoProto role, TermIndex firstInLog) {
+    ReceivedState snapshot = offered;
+    return CompletableFuture.completedFuture(
+        snapshot == null ? null : new Durable(snapshot.position()).getTermIndex());
+  }
+
+  @Override
+  public LifeCycle.State getLifeCycleState() {
+    return state;
+  }
+
+  @Override
+  public void pause() {
+    taken = offered;
+    state = LifeCycle.State.PAUSED;
+  }
+
+  /** Installs the snapshot, between two entries. */
+  @Override
+  public void reinitialize() {
+    ReceivedState snapshot = Objects.requireNonNull(taken);
+    applier.install(snapshot);
+    advance(snapshot.position());
+    state = LifeCycle.State.RUNNING;
+    taken = null;
+  }
+}

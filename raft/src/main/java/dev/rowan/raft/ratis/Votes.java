@@ -1,0 +1,214 @@
+package dev.rowan.raft.ratis;
+
+import dev.rowan.raft.files.LogFiles;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.transport.Frame;
+import dev.rowan.raft.transport.Payload;
+import dev.rowan.raft.transport.PeerLinks;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries Ratis' votes between members. Makes them durable first, and withholds those that would
+ * begin an empty store while another member has data.
+ *
+ * <p>A member has data if its log has an entry, or if it was restored from a snapshot. In a new
+ * quorum no member has any, and a majority is enough.
+ *
+ * <pre>
+ * members 1, 2, 3; only 1 was restored, so 2 and 3 are a majority without data
+ *   1 stands              Ratis doesn't count the votes of 2 and 3: they may have lost their disks
+ *   2 asks 1 and 3        and waits for both. 1 has data, so the vote of 3 doesn't count
+ *   3 stands              2 doesn't vote for it
+ *   1 stops               2 and 3 still wait for it
+ *   2 and 3 start again   they no longer know of 1, and begin an empty store
+ * </pre>
+ *
+ * <p>Any thread.
+ */
+public final class Votes {
+  private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
+
+  /** Interval between warnings that this member waits for another one's data. */
+  private static final Duration WARN_AGAIN = Duration.ofMinutes(1);
+
+  /** The last entry of a member without data. Ratis would send that of a restored one. */
+  private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
+
+  private final Leadership leadership;
+  private final PeerLinks links;
+  private final LogFiles files;
+  private final BooleanSupplier diskStalls;
+  private final Duration election;
+  private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
+
+  /** Another member with data; 0 if none is known. */
+  private final AtomicLong holder = new AtomicLong();
+
+  private volatile long warnedNanos = System.nanoTime() - WARN_AGAIN.toNanos();
+
+  /** The newest term in which this member's vote for itself is durable. Guarded by this object. */
+  private long syncedTerm = -1;
+
+  Votes(
+      Duration election,
+      Leadership leadership,
+      PeerLinks links,
+      LogFiles files,
+      BooleanSupplier diskStalls) {
+    this.election = election;
+    this.leadership = leadership;
+    this.links = links;
+    this.files = files;
+    this.diskStalls = diskStalls;
+  }
+
+  /** Records whether another member has data. */
+  public void noteData(long member, boolean data) {
+    holder.updateAndGet(known -> data ? member : known == member ? 0 : known);
+  }
+
+  private boolean empty() {
+    return leadership.last().index() < 0;
+  }
+
+  /** Whether this member has no data and knows one that has. */
+  private boolean awaitsData() {
+    return holder.get() != 0 && empty();
+  }
+
+  /** Whether this member may become the leader. */
+  public boolean mayStand() {
+    return !awaitsData() && !diskStalls.getAsBoolean();
+  }
+
+  /** Makes this member's vote for itself durable before another member learns of the term. */
+  synchronized void sync(long term) throws IOException {
+    if (term > syncedTerm) {
+      files.sync();
+      syncedTerm = term;
+    }
+  }
+
+  /** Asks a voter for this member. Ratis calls it on a thread for each voter. */
+  RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
+    long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
+    if (!request.getPreVote()) {
+      sync(request.getCandidateTerm());
+    }
+    boolean empty = empty();
+    RequestVoteRequestProto sent =
+        empty ? request.toBuilder().setCandidateLastEntry(NO_ENTRY).build() : request;
+    CompletableFuture<RequestVoteReplyProto> call = send(voter, sent, election.multipliedBy(2));
+    if (empty && request.getPreVote()) {
+      surveyOthers(voter, sent);
+    }
+    // RemovalCheck decides about a removal: a leader also reports one to a member that joins.
+    RequestVoteReplyProto.Builder reply = await(call).toBuilder().setShouldShutdown(false);
+    if (!mayStand()) {
+      warnIfAwaitingData();
+      reply.getServerReplyBuilder().setSuccess(false);
+    }
+    return reply.build();
+  }
+
+  /** Waits for the other voters' answers, because one of them may have data. */
+  private void surveyOthers(long voter, RequestVoteRequestProto request) throws IOException {
+    // Ratis waits at least one election timeout for the votes.
+    Duration atMost = election.multipliedBy(3).dividedBy(4);
+    await(
+        CompletableFuture.allOf(
+            leadership.members().otherVoters(leadership.memberId()).stream()
+                .filter(other -> other != voter)
+                .map(other -> send(other, request, atMost).handle((reply, failure) -> true))
+                .toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private CompletableFuture<RequestVoteReplyProto> send(
+      long voter, RequestVoteRequestProto request, Duration atMost) {
+    return links
+        .call(
+            voter,
+            Frame.VOTE,
+            Payload.of(request),
+            atMost,
+            body -> Payload.parse(body, RequestVoteReplyProto.parser()))
+        .thenApply(reply -> {
+          noteData(voter, reply.hasLastEntry() && reply.getLastEntry().getIndex() >= 0);
+          return reply;
+        });
+  }
+
+  private <T> T await(CompletableFuture<T> call) throws IOException {
+    underWay.add(call);
+    try {
+      return PeerRpc.await(call);
+    } finally {
+      underWay.remove(call);
+    }
+  }
+
+  /**
+   * Stops waiting for votes, because another member has won or stands in a later term. Ratis
+   * answers that member only once its own election has ended.
+   */
+  void abandonElection() {
+    underWay.forEach(call -> call.cancel(false));
+  }
+
+  private void warnIfAwaitingData() {
+    if (awaitsData() && System.nanoTime() - warnedNanos >= WARN_AGAIN.toNanos()) {
+      warnedNanos = System.nanoTime();
+      LOG.atWarn()
+          .addKeyValue("member", Peers.id(holder.get()))
+          .log(
+              "another member has data and this one has none, so this one waits. Start the other"
+                  + " members with data, or restore this one from the same snapshot");
+    }
+  }
+
+  /** Answers a candidate, once the vote is durable. */
+  RequestVoteReplyProto answer(long candidate, RequestVoteRequestProto request) throws IOException {
+    boolean data =
+        request.hasCandidateLastEntry() && request.getCandidateLastEntry().getIndex() >= 0;
+    noteData(candidate, data);
+    if (!data && awaitsData()) {
+      return rejection(request);
+    }
+    if (!request.getPreVote() && request.getCandidateTerm() > leadership.term()) {
+      abandonElection();
+    }
+    RequestVoteReplyProto reply =
+        ((RaftServerProtocol) leadership.division())
+            .requestVote(
+                data ? request : request.toBuilder().setCandidateLastEntry(NO_ENTRY).build());
+    if (reply.getServerReply().getSuccess() && !request.getPreVote()) {
+      files.sync();
+    }
+    return reply.toBuilder().setShouldShutdown(false).build();
+  }
+
+  private RequestVoteReplyProto rejection(RequestVoteRequestProto request) {
+    return RequestVoteReplyProto.newBuilder()
+        .setServerReply(
+            RaftRpcReplyProto.newBuilder()
+                .setRequestorId(request.getServerRequest().getRequestorId())
+                .setReplyId(Peers.id(leadership.memberId()).toByteString())
+                .setRaftGroupId(request.getServerRequest().getRaftGroupId()))
+        .setTerm(leadership.term())
+        .setLastEntry(NO_ENTRY)
+        .build();
+  }
+}

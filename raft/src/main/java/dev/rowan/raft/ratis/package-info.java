@@ -1,0 +1,5 @@
+/** The adapter to Apache Ratis, with the guards that docs/ratis.md explains. */
+@NullMarked
+package dev.rowan.raft.ratis;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,163 @@
+package dev.rowan.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.raft.files.Peers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members are down, and disks stall or lose files. */
+class BadDayTest {
+  private static final RaftConfig.Limits SMALL_FILES =
+      new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 4 << 10);
+
+  @TempDir Path folder;
+
+  @Test
+  void leaderWhoseDiskStallsStepsDown() throws Exception {
+    HeldDisk disk = new HeldDisk();
+    try (Cluster cluster = Cluster.of(3, folder)) {
+      cluster.write("before");
+      long stalled = cluster.awaitLeader();
+      cluster.member(stalled).measures().tell(disk);
+      var _ = cluster.propose(stalled, "held");
+
+      await().atMost(Cluster.PATIENCE).until(() -> cluster.awaitLeader() != stalled);
+
+      cluster.write("after");
+      disk.release();
+      cluster.awaitSame("after");
+    } finally {
+      disk.release();
+    }
+  }
+
+  /** A write must be answered while the transfer is still open. */
+  @Test
+  void transferToADeadMemberDoesNotHoldWritesUntilItsEnd() throws Exception {
+    RaftConfig.Timing endless =
+        new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofHours(1));
+    try (Cluster cluster = new Cluster(folder).timing(endless).begin(3)) {
+      long dead = cluster.aFollower();
+      cluster.close(dead);
+      cluster.write("it lacks this");
+      RaftMember leader = cluster.member(cluster.awaitLeader());
+
+      CompletableFuture<Void> justDied = leader.transferLeadership(dead);
+      cluster.write("after one election timeout at most");
+      CompletableFuture<Void> longDead = leader.transferLeadership(dead);
+      cluster.write("at once");
+
+      assertThat(List.of(justDied, longDead))
+          .allMatch(moved -> !moved.isDone() || moved.isCompletedExceptionally());
+    }
+  }
+
+  @Test
+  void leaderStopsIfAFollowerNeedsAFileThatIsGone() throws Exception {
+    try (Cluster cluster =
+        new Cluster(folder, SMALL_FILES, null).timing(Cluster.PATIENT).begin(3)) {
+      long behind = cluster.aFollower();
+      cluster.close(behind);
+      for (int i = 0; i < 40; i++) {
+        cluster.write(i + "-".repeat(1_000));
+      }
+      long leader = cluster.awaitLeader();
+      cluster.close(leader);
+      // Started again, it has only its newest files in memory.
+      cluster.open(leader, RaftConfig.Start.NEW);
+      cluster.write("applied");
+      leader = cluster.awaitLeader();
+      RaftMember damaged = cluster.member(leader);
+      try (Stream<Path> files = Files.walk(cluster.folder(leader))) {
+        for (Path file : files.filter(each -> each.toString().matches(".*/log_.?.-.?.")).toList()) {
+          Files.delete(file);
+        }
+      }
+
+      cluster.open(behind, RaftConfig.Start.NEW);
+
+      assertThat(Cluster.get(damaged.stopped())).asString().contains("Raft's log is damaged at");
+      cluster.close(leader);
+      cluster.write("after");
+      cluster.awaitSame("after");
+    }
+  }
+
+  @Test
+  void memberThatLostItsDiskGetsTheDataAgain() throws Exception {
+    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+      cluster.write("before");
+      cluster.awaitSame("before");
+      long lost = cluster.aFollower();
+      cluster.close(lost);
+      Folders.clear(cluster.folder(lost));
+
+      cluster.open(lost, RaftConfig.Start.NEW);
+
+      cluster.awaitSame("before");
+    }
+  }
+
+  @Test
+  void membersChangeOnlyIfAMajorityOfThemHasTheLog() throws Exception {
+    RaftConfig.Timing impatient =
+        new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(3));
+    try (Cluster cluster = new Cluster(folder).timing(impatient).begin(3)) {
+      cluster.close(cluster.aFollower());
+      cluster.write("the one that is down lacks this");
+      long other = cluster.aFollower();
+
+      assertThatThrownBy(() -> Cluster.get(cluster.member(cluster.awaitLeader()).remove(other)))
+          .cause()
+          .isInstanceOf(RaftException.ChangeRefused.class)
+          .hasMessage("too few of the members would have the log");
+      cluster.write("after");
+    }
+  }
+
+  /** Ratis would still take the first learner for new, and give up on it and the change. */
+  @Test
+  void learnerThatIsDownDoesNotKeepAnotherFromJoining() throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder)) {
+      for (long id = 2; id <= 3; id++) {
+        cluster.open(id, RaftConfig.Start.JOIN);
+        Cluster.get(cluster.member(1).addLearner(id, cluster.address(id)));
+        cluster.close(id);
+        cluster.write("without " + id);
+      }
+
+      cluster.open(2, RaftConfig.Start.JOIN);
+
+      cluster.awaitSame("without 3");
+    }
+  }
+
+  /** Only the new member got the entry that adds it. Then another leader was elected. */
+  @Test
+  void memberWhoseAdditionWasNeverCommittedIsNotRemoved() throws Exception {
+    try (Cluster cluster = new Cluster(folder);
+        Cluster others = new Cluster(folder.resolve("others"));
+        PlayedMember leader = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
+      List<Peer> peers = cluster.config(1, RaftConfig.Start.NEW).peers();
+      others.name(3, cluster.config(3, RaftConfig.Start.NEW).listen());
+      others.open(3, RaftConfig.Start.NEW);
+      others.write("without it");
+      var _ = leader.append(1, -1, Peers.entry(new LogPosition(1, 0), peers));
+
+      // It would ask after two election timeouts.
+      await()
+          .during(Cluster.QUICK.election().multipliedBy(5))
+          .atMost(Cluster.PATIENCE)
+          .until(() -> !cluster.member(1).stopped().isDone());
+    }
+  }
+}

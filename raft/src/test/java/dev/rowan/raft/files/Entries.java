@@ -1,0 +1,30 @@
+package dev.rowan.raft.files;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.StandardOpenOption;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+
+/** Entries of Raft's log, for tests of its files. */
+final class Entries {
+  private Entries() {}
+
+  static LogEntryProto proposal(long index, byte[] data) {
+    return LogEntryProto.newBuilder()
+        .setTerm(1)
+        .setIndex(index)
+        .setStateMachineLogEntry(
+            StateMachineLogEntryProto.newBuilder()
+                .setLogData(UnsafeByteOperations.unsafeWrap(data)))
+        .build();
+  }
+
+  /** Cuts a file off behind so many bytes. */
+  static void cut(SegmentFile file, long bytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file.path(), StandardOpenOption.WRITE)) {
+      channel.truncate(bytes);
+    }
+  }
+}

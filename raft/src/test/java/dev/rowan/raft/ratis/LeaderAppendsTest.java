@@ -1,0 +1,51 @@
+package dev.rowan.raft.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.raft.Cluster;
+import dev.rowan.raft.PlayedMember;
+import dev.rowan.raft.Syncs;
+import java.nio.file.Path;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A follower gets appends that name no previous entry. */
+class LeaderAppendsTest {
+  @TempDir Path folder;
+
+  @Test
+  void heartbeatCommitsNoEntryThatItDoesNotName() throws Exception {
+    try (Cluster cluster = new Cluster(folder).longElections();
+        PlayedMember leader = new PlayedMember(cluster)) {
+      var _ = leader.append(1, -1, leader.entry(1, 0));
+
+      assertThat(leader.append(2, 7).getFollowerCommit()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void entriesFollowOneThatTheLeaderHasDeleted() throws Exception {
+    try (Cluster cluster = new Cluster(folder).longElections();
+        PlayedMember leader = new PlayedMember(cluster)) {
+      var _ = leader.append(1, -1, leader.entry(1, 0), leader.entry(1, 1));
+
+      assertThat(leader.append(1, 2, leader.entry(1, 2)).getFollowerCommit()).isEqualTo(2);
+      assertThat(leader.append(1, 2, leader.entry(1, 9)))
+          .returns(AppendResult.INCONSISTENCY, AppendEntriesReplyProto::getResult)
+          .returns(3L, AppendEntriesReplyProto::getNextIndex);
+    }
+  }
+
+  @Test
+  void newFileIsOnTheDiskUnderItsNameBeforeItsEntriesCount() throws Exception {
+    try (Cluster cluster = new Cluster(folder).longElections();
+        PlayedMember leader = new PlayedMember(cluster);
+        Syncs syncs = new Syncs()) {
+      var _ = leader.append(1, -1, leader.entry(1, 0));
+
+      assertThat(syncs.paths()).anyMatch(path -> path.endsWith("current"));
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package dev.rowan.raft.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.raft.Cluster;
+import dev.rowan.raft.Folders;
+import dev.rowan.raft.Ledger;
+import dev.rowan.raft.PlayedMember;
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.Syncs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VotesTest {
+  /** The members answer each other within two heartbeats, also on a busy machine. */
+  private static final RaftConfig.Timing SLOW_HEARTBEATS =
+      new RaftConfig.Timing(Duration.ofMillis(200), Duration.ofSeconds(1), Cluster.PATIENCE);
+
+  @TempDir Path folder;
+
+  @Test
+  void voteIsOnTheDiskUnderItsNameBeforeItIsGiven() throws Exception {
+    try (Cluster cluster = new Cluster(folder).longElections();
+        PlayedMember candidate = new PlayedMember(cluster);
+        Syncs syncs = new Syncs()) {
+      assertThat(candidate.askVote(4).getServerReply().getSuccess()).isTrue();
+
+      assertThat(syncs.paths()).anyMatch(path -> path.endsWith("current"));
+    }
+  }
+
+  /** Three members, of which only the first was restored. None runs yet. */
+  private Cluster firstRestored() throws IOException {
+    Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS);
+    for (long id = 1; id <= 3; id++) {
+      cluster.name(id, Ports.freeAddress());
+    }
+    Ledger.seed(Files.createDirectories(cluster.folder(1)).resolve("ledger"), "restored");
+    return cluster;
+  }
+
+  @Test
+  void restoredMemberStopsIfTheOthersHaveBegunAnEmptyStore() throws Exception {
+    try (Cluster cluster = firstRestored()) {
+      cluster.open(2, RaftConfig.Start.NEW);
+      cluster.open(3, RaftConfig.Start.NEW);
+      cluster.write("empty before");
+
+      RaftStop stop = Cluster.get(cluster.open(1, RaftConfig.Start.NEW).stopped());
+
+      assertThat(stop).asString().contains("the others have begun an empty store");
+      assertThat(cluster.ledger(1).texts()).containsExactly("restored");
+    }
+  }
+
+  @Test
+  void emptyMembersWaitForTheOneWithDataUntilItsDataIsDeleted() throws Exception {
+    try (Cluster cluster = firstRestored()) {
+      cluster.open(1, RaftConfig.Start.NEW);
+      for (long id = 2; id <= 3; id++) {
+        RaftMember empty = cluster.open(id, RaftConfig.Start.NEW);
+        await().atMost(Cluster.PATIENCE).until(() -> empty.status().term() > 0);
+      }
+      cluster.close(1);
+
+      // Each stands at least once in this time.
+      await()
+          .during(SLOW_HEARTBEATS.election().multipliedBy(3))
+          .atMost(Cluster.PATIENCE)
+          .until(() -> cluster.member(2).status().lastIndex() < 0);
+      Folders.clear(cluster.folder(1));
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.write("begun");
+
+      cluster.awaitSame("begun");
+      assertThat(cluster.ledger(1).texts()).containsExactly("begun");
+    }
+  }
+}
