@@ -29,7 +29,10 @@ class RestoredMemberTest {
       cluster.open(2, RaftConfig.Start.NEW);
       awaitTerm(cluster, 2);
       cluster.open(3, RaftConfig.Start.NEW);
-      awaitTerm(cluster, 3);
+      await()
+          .during(SLOW_HEARTBEATS.election())
+          .atMost(Cluster.PATIENCE)
+          .until(() -> cluster.member(3).status().lastIndex() < 0);
 
       cluster.close(2);
       restore(cluster, 2);

@@ -153,6 +153,7 @@ public final class Ratis implements AutoCloseable {
   /** Does what is due. Called by the Raft thread, once a heartbeat. */
   public void tick() {
     rpc.updateAddresses();
+    votes.warnIfAwaitingData();
     if (watch.shouldStepDown(progress())) {
       administration.stepDown();
     }

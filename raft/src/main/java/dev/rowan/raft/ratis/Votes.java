@@ -57,7 +57,8 @@ public final class Votes {
   /** Another member with data; 0 if none is known. */
   private final AtomicLong holder = new AtomicLong();
 
-  private volatile long warnedNanos = System.nanoTime() - WARN_AGAIN.toNanos();
+  /** When the next warning is due. Used by the Raft thread. */
+  private long warnNanos;
 
   /** The newest term in which this member's vote for itself is durable. Guarded by this object. */
   private long syncedTerm = -1;
@@ -73,6 +74,7 @@ public final class Votes {
     this.links = links;
     this.files = files;
     this.diskStalls = diskStalls;
+    warnNanos = System.nanoTime() + election.multipliedBy(2).toNanos();
   }
 
   /** Records whether another member has data. */
@@ -105,6 +107,10 @@ public final class Votes {
   /** Asks a voter for this member. Ratis calls it on a thread for each voter. */
   RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
+    if (diskStalls.getAsBoolean()) {
+      // Each request would also put off the voter's own election.
+      throw new IOException("this member's disk doesn't answer");
+    }
     if (!request.getPreVote()) {
       sync(request.getCandidateTerm());
     }
@@ -118,7 +124,6 @@ public final class Votes {
     // RemovalCheck decides about a removal: a leader also reports one to a member that joins.
     RequestVoteReplyProto.Builder reply = await(call).toBuilder().setShouldShutdown(false);
     if (!mayStand()) {
-      warnIfAwaitingData();
       reply.getServerReplyBuilder().setSuccess(false);
     }
     return reply.build();
@@ -168,9 +173,13 @@ public final class Votes {
     underWay.forEach(call -> call.cancel(false));
   }
 
-  private void warnIfAwaitingData() {
-    if (awaitsData() && System.nanoTime() - warnedNanos >= WARN_AGAIN.toNanos()) {
-      warnedNanos = System.nanoTime();
+  /** Called by the Raft thread, once a heartbeat. */
+  void warnIfAwaitingData() {
+    long now = System.nanoTime();
+    if (!awaitsData() || leadership.leaderId() != 0) {
+      warnNanos = now + election.multipliedBy(2).toNanos();
+    } else if (now - warnNanos >= 0) {
+      warnNanos = now + WARN_AGAIN.toNanos();
       LOG.atWarn()
           .addKeyValue("member", Peers.id(holder.get()))
           .log(

@@ -65,10 +65,9 @@ class VotesTest {
   void emptyMembersWaitForTheOneWithDataUntilItsDataIsDeleted() throws Exception {
     try (Cluster cluster = firstRestored()) {
       cluster.open(1, RaftConfig.Start.NEW);
-      for (long id = 2; id <= 3; id++) {
-        RaftMember empty = cluster.open(id, RaftConfig.Start.NEW);
-        await().atMost(Cluster.PATIENCE).until(() -> empty.status().term() > 0);
-      }
+      RaftMember asked = cluster.open(2, RaftConfig.Start.NEW);
+      await().atMost(Cluster.PATIENCE).until(() -> asked.status().term() > 0);
+      cluster.open(3, RaftConfig.Start.NEW);
       cluster.close(1);
 
       // Each stands at least once in this time.
