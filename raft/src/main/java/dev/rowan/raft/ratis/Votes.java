@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import java.util.Map;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.transport.Frame;
@@ -7,6 +8,9 @@ import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,7 +56,7 @@ public final class Votes {
   private final LogFiles files;
   private final BooleanSupplier diskStalls;
   private final Duration election;
-  private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
+  private final Map<Thread, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
 
   /** Another member with data; 0 if none is known. */
   private final AtomicLong holder = new AtomicLong();
@@ -157,11 +161,11 @@ public final class Votes {
   }
 
   private <T> T await(CompletableFuture<T> call) throws IOException {
-    underWay.add(call);
+    underWay.put(Thread.currentThread(), call);
     try {
       return PeerRpc.await(call);
     } finally {
-      underWay.remove(call);
+      underWay.remove(Thread.currentThread());
     }
   }
 
@@ -170,7 +174,7 @@ public final class Votes {
    * answers that member only once its own election has ended.
    */
   void abandonElection() {
-    underWay.forEach(call -> call.cancel(false));
+    underWay.values().forEach(call -> call.cancel(false));
   }
 
   /** Called by the Raft thread, once a heartbeat. */
