@@ -18,6 +18,7 @@
   <modules>
     <module>proto</module>
     <module>migrations</module>
+    <module>integration-tests/harness</module>
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
@@ -75,8 +76,8 @@
     <error-prone.version>2.50.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <!-- Unit tests that need MariaDB, root, Go or a failover. -->
-    <unit.tests.full>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/packaging/*Test</unit.tests.full>
+    <!-- Unit tests that need MariaDB, root, Go, a failover or Linux' loopback addresses. -->
+    <unit.tests.full>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/HostAddressesTest,**/packaging/*Test</unit.tests.full>
     <!-- Integration tests that need only a JDK and Maven Central. -->
     <integration.tests.quick>**/SqliteConformanceIT,**/PostgresConformanceIT,**/QuorumConformanceIT,**/SqliteHttpConformanceIT,**/SqliteCrashIT,**/SqliteLinearizabilityIT</integration.tests.quick>
     <!-- The tests of a plain verify. The profiles choose others. -->
@@ -155,6 +156,12 @@
         <version>${project.version}</version>
       </dependency>
 
+      <dependency>
+        <groupId>dev.rowan</groupId>
+        <artifactId>rowan-harness</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
       <dependency>
         <groupId>dev.rowan</groupId>
         <artifactId>rowan-packaging</artifactId>
@@ -377,7 +384,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- Many tests wait for a timeout or a disk. -->
-            <forkCount>2</forkCount>
+            <forkCount>3</forkCount>
             <includes>
               <include>${unit.tests}</include>
             </includes>

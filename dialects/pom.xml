@@ -65,6 +65,12 @@
     </dependency>
 
     <dependency>
+      <groupId>dev.rowan</groupId>
+      <artifactId>rowan-harness</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -129,10 +135,6 @@
               <skip>false</skip>
               <includes>
                 <include>dev/rowan/dialects/*.class</include>
-                <include>dev/rowan/harness/*.class</include>
-                <include>dev/rowan/fuzz/*.class</include>
-                <!-- How long tests await conditions, in the other modules too. -->
-                <include>META-INF/services/org.junit.*</include>
               </includes>
             </configuration>
           </execution>

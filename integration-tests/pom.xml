@@ -23,10 +23,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- What sets how long tests await conditions. -->
       <groupId>dev.rowan</groupId>
-      <artifactId>rowan-dialects</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rowan-harness</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

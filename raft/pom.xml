@@ -41,10 +41,8 @@
     </dependency>
 
     <dependency>
-      <!-- What runs parsers on many inputs, and sets how long tests await conditions. -->
       <groupId>dev.rowan</groupId>
-      <artifactId>rowan-dialects</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rowan-harness</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

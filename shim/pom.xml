@@ -112,6 +112,12 @@
     </dependency>
 
     <dependency>
+      <groupId>dev.rowan</groupId>
+      <artifactId>rowan-harness</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

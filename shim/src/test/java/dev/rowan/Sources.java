@@ -13,7 +13,15 @@ final class Sources {
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   private static final List<String> MODULES =
-      List.of("proto", "migrations", "dialects", "raft", "shim", "packaging", "integration-tests");
+      List.of(
+          "proto",
+          "migrations",
+          "dialects",
+          "raft",
+          "shim",
+          "packaging",
+          "integration-tests",
+          "integration-tests/harness");
 
   private Sources() {}
 

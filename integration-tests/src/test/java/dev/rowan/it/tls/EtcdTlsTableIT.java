@@ -1,6 +1,6 @@
 package dev.rowan.it.tls;
 
-import dev.rowan.dialects.Required;
+import dev.rowan.harness.Required;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.util.ArrayList;

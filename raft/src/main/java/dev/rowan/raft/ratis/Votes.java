@@ -1,6 +1,5 @@
 package dev.rowan.raft.ratis;
 
-import java.util.Map;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.transport.Frame;
@@ -8,10 +7,7 @@ import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;

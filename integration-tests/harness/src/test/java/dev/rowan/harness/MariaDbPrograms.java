@@ -1,6 +1,5 @@
 package dev.rowan.harness;
 
-import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.file.FileSystem;

@@ -1,6 +1,5 @@
 package dev.rowan.harness;
 
-import dev.rowan.dialects.Required;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;

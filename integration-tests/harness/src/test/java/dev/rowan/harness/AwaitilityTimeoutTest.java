@@ -1,4 +1,4 @@
-package dev.rowan.dialects;
+package dev.rowan.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;

@@ -1,4 +1,4 @@
-package dev.rowan.dialects;
+package dev.rowan.harness;
 
 import org.opentest4j.TestAbortedException;
 

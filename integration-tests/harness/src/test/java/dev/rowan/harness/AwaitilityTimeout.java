@@ -1,4 +1,4 @@
-package dev.rowan.dialects;
+package dev.rowan.harness;
 
 import java.time.Duration;
 import org.awaitility.Awaitility;
