@@ -1,0 +1,104 @@
+package dev.rowan.it.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Client;
+import dev.rowan.it.Server;
+import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A member that keeps its data, its ports and its flags while its version changes. */
+final class Member implements AutoCloseable {
+  private final String name;
+  private final int port = Ports.free();
+  private final String peerUrl;
+  private final Path folder = Server.newFolder("upgrade");
+  private final List<String> flags = new ArrayList<>();
+  private @Nullable Server server;
+
+  Member(String name, String scheme) {
+    this.name = name;
+    this.peerUrl = scheme + "://127.0.0.1:" + Ports.free();
+    String clientUrl = "http://127.0.0.1:" + port;
+    flags.addAll(
+        List.of(
+            "--name=" + name,
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=" + clientUrl,
+            "--advertise-client-urls=" + clientUrl,
+            "--listen-peer-urls=" + peerUrl,
+            "--initial-advertise-peer-urls=" + peerUrl));
+  }
+
+  String name() {
+    return name;
+  }
+
+  int port() {
+    return port;
+  }
+
+  String peerUrl() {
+    return peerUrl;
+  }
+
+  /** Adds flags for all later starts. */
+  void configure(List<String> more) {
+    flags.addAll(more);
+  }
+
+  /** Returns before the member serves. */
+  ServerProcess start(Version version) {
+    ServerProcess process =
+        ServerProcess.start(version.command(folder, flags), folder.resolve("log"));
+    server = new Server(name, process, port, folder);
+    return process;
+  }
+
+  ServerProcess process() {
+    return Objects.requireNonNull(server).process();
+  }
+
+  /** Stops the member as a service manager does. */
+  void stop() {
+    assertThat(process().terminate()).as(process().log()).isZero();
+  }
+
+  /** Whether the log still has the file with its first entries. */
+  boolean hasFirstLogFile() {
+    File[] groups = folder.resolve("data/raft/log").toFile().listFiles(File::isDirectory);
+    return Stream.of(groups)
+        .flatMap(group -> Stream.of(new File(group, "current").list()))
+        .anyMatch(file -> file.matches("log_(inprogress_[01]|[01]-\\d+)"));
+  }
+
+  Client client() {
+    return Client.connect(port);
+  }
+
+  StatusResponse status() {
+    try (Client client = client()) {
+      return client.maintenance().status(StatusRequest.getDefaultInstance());
+    }
+  }
+
+  long id() {
+    return status().getHeader().getMemberId();
+  }
+
+  @Override
+  public void close() {
+    if (server != null) {
+      server.close();
+    }
+  }
+}

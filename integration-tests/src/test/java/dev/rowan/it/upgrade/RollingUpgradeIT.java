@@ -1,0 +1,191 @@
+package dev.rowan.it.upgrade;
+
+import static dev.rowan.it.upgrade.Version.RELEASED;
+import static dev.rowan.it.upgrade.Version.TODAY;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Client;
+import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
+import dev.rowan.proto.etcdserverpb.MemberAddRequest;
+import dev.rowan.proto.etcdserverpb.MemberListRequest;
+import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
+import dev.rowan.proto.etcdserverpb.MoveLeaderRequest;
+import dev.rowan.tls.Authority;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Members of the released version and of today's form one quorum, and open each other's data
+ * directories. The members use TLS, unless {@code -Drowan.upgrade.plain=true} is set.
+ */
+final class RollingUpgradeIT {
+  private static final boolean PLAIN = Boolean.getBoolean("rowan.upgrade.plain");
+  private static final String SCHEME = PLAIN ? "http" : "https";
+  private static final String GOT_SNAPSHOT = "replaced this member's store with a copy";
+
+  private final List<String> tls = PLAIN ? List.of() : tlsFlags();
+  private final Member a = new Member("a", SCHEME);
+  private final Member b = new Member("b", SCHEME);
+  private final Member c = new Member("c", SCHEME);
+  private final Member d = new Member("d", SCHEME);
+  private final Writers writers = new Writers(List.of(a, b, c, d));
+
+  @AfterEach
+  void stopAll() {
+    List.of(a, b, c, d).forEach(Member::close);
+    writers.close();
+  }
+
+  @Test
+  void membersSwitchOneByOneUnderWritesAndNoneIsLost() {
+    startThreeReleasedMembers();
+    upgradeAFollowerThatNeedsASnapshot();
+    addAReleasedMemberUnderTodaysLeader();
+    removeAMemberUnderAReleasedLeader();
+    upgradeALeaderThatWasKilled();
+    upgradeTheLastMemberWhileItLeads();
+    takeOneMemberBack();
+
+    writers.stop();
+    for (Member member : List.of(a, c, d)) {
+      writers.assertAllAt(member);
+      assertThat(namesAt(member)).containsExactlyInAnyOrder("a", "c", "d");
+      assertThat(hashAt(member)).isEqualTo(hashAt(a));
+    }
+  }
+
+  private void startThreeReleasedMembers() {
+    List.of(a, b, c).forEach(member -> configure(member, "new", a, b, c));
+    List<ServerProcess> started = Stream.of(a, b, c).map(each -> each.start(RELEASED)).toList();
+    started.forEach(ServerProcess::awaitReady);
+    lead(a, b, c);
+  }
+
+  private void upgradeAFollowerThatNeedsASnapshot() {
+    c.stop();
+    outgrowTheLog(a, b);
+    c.start(TODAY).awaitReady();
+    writers.awaitWritesAt(a, b, c);
+    assertThat(c.process().log()).contains(GOT_SNAPSHOT);
+  }
+
+  private void addAReleasedMemberUnderTodaysLeader() {
+    lead(c, a, b);
+    try (Client client = a.client()) {
+      client.cluster().memberAdd(MemberAddRequest.newBuilder().addPeerURLs(d.peerUrl()).build());
+    }
+    configure(d, "existing", a, b, c, d);
+    d.start(RELEASED).awaitReady();
+    writers.awaitWritesAt(a, b, c, d);
+    assertThat(d.process().log()).contains(GOT_SNAPSHOT);
+  }
+
+  private void removeAMemberUnderAReleasedLeader() {
+    // Only a voter can lead.
+    lead(d, a, b, c);
+    try (Client client = c.client()) {
+      client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(b.id()).build());
+    }
+    b.process().awaitExit();
+  }
+
+  /** Meanwhile, the majority consists of one member of each version. */
+  private void upgradeALeaderThatWasKilled() {
+    lead(a, c, d);
+    a.process().kill();
+    writers.awaitWritesAt(c, d);
+    a.start(TODAY).awaitReady();
+  }
+
+  private void upgradeTheLastMemberWhileItLeads() {
+    lead(d, a, c);
+    d.stop();
+    writers.awaitWritesAt(a, c);
+    d.start(TODAY).awaitReady();
+  }
+
+  /** Today's version has written this member's whole log, and has led with it. */
+  private void takeOneMemberBack() {
+    lead(c, a, d);
+    c.stop();
+    c.start(RELEASED).awaitReady();
+    lead(c, a, d);
+  }
+
+  private void configure(Member member, String state, Member... cluster) {
+    List<String> flags = new ArrayList<>(tls);
+    flags.add(
+        Stream.of(cluster)
+            .map(each -> each.name() + "=" + each.peerUrl())
+            .collect(joining(",", "--initial-cluster=", "")));
+    flags.add("--initial-cluster-state=" + state);
+    flags.addAll(List.of("--snapshot-count=20", "--snapshot-catchup-entries=5"));
+    member.configure(flags);
+  }
+
+  private static List<String> tlsFlags() {
+    Path folder = Server.newFolder("upgrade-tls");
+    Authority authority = new Authority();
+    List<Path> own = Authority.write(folder, "peer", authority.server());
+    return List.of(
+        "--peer-cert-file=" + own.getFirst(),
+        "--peer-key-file=" + own.getLast(),
+        "--peer-trusted-ca-file=" + authority.writeRoot(folder),
+        "--peer-client-cert-auth");
+  }
+
+  /** Makes a member the leader, and waits until all members acknowledge writes. */
+  private void lead(Member leader, Member... followers) {
+    MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(leader.id()).build();
+    await(leader.name() + " leads")
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .until(() -> {
+          long now = leader.status().getLeader();
+          for (Member follower : followers) {
+            if (follower.id() == now) {
+              try (Client client = follower.client()) {
+                client.maintenance().moveLeader(move);
+              }
+            }
+          }
+          return now == move.getTargetID();
+        });
+    writers.awaitWritesAt(leader);
+    writers.awaitWritesAt(followers);
+  }
+
+  /** Fills the first file of the log, and waits until the members have deleted it. */
+  private void outgrowTheLog(Member... members) {
+    try (Client client = members[0].client()) {
+      for (int i = 0; i < 6; i++) {
+        client.kv().put(Requests.put("/large", "x".repeat(1 << 20)).build());
+      }
+    }
+    await().until(() -> Stream.of(members).noneMatch(Member::hasFirstLogFile));
+  }
+
+  private static List<String> namesAt(Member member) {
+    try (Client client = member.client()) {
+      MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
+      return client.cluster().memberList(list).getMembersList().stream()
+          .map(each -> each.getName())
+          .toList();
+    }
+  }
+
+  private static int hashAt(Member member) {
+    try (Client client = member.client()) {
+      return client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHash();
+    }
+  }
+}
