@@ -13,9 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.CallId;
@@ -28,14 +31,20 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the leader's entries to one other member, on a thread of Ratis.
+ * Sends the leader's entries to one other member.
  *
  * <p>At most one append with entries is under way. Further entries go with the next one, so a busy
  * quorum needs one fsync for many entries. At the same time one heartbeat may be under way, which
  * has no entries but the commit index. It is sent as soon as the commit index moves, because the
  * other member answers its clients only once it knows. It also reaches a member whose disk is slow.
+ *
+ * <p>While the member keeps up, whichever thread has news sends them. All that may wait for Ratis'
+ * lock or for the disk happens on the appender's own thread.
  */
 final class Appender extends LogAppenderBase {
+  /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
+  private static final long BEHIND_MAX = 64;
+
   private final Leadership leadership;
   private final PeerRpc rpc;
   private final long peerId;
@@ -43,10 +52,16 @@ final class Appender extends LogAppenderBase {
   private final long bytesMax;
   private final Semaphore wake = new Semaphore(0);
 
-  /** Handlers of replies that have arrived. */
-  private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
+  /** Handlers of successful appends, and of all other replies. */
+  private final Queue<Runnable> successes = new ConcurrentLinkedQueue<>();
 
+  private final Queue<Runnable> troubles = new ConcurrentLinkedQueue<>();
+
+  private volatile boolean started;
   private volatile long heardNanos = System.nanoTime();
+
+  /** Guards the fields below. Only the appender's thread waits for it. */
+  private final ReentrantLock lock = new ReentrantLock();
 
   /** Entries or the offer of a snapshot. */
   private boolean entriesUnderWay;
@@ -88,9 +103,33 @@ final class Appender extends LogAppenderBase {
     return CallId.getComparator();
   }
 
-  /** Ratis' own signal is lost if the thread isn't waiting at that moment. */
   @Override
   public void notifyLogAppender() {
+    if (!started || lock.isHeldByCurrentThread() || !lock.tryLock()) {
+      wake();
+      return;
+    }
+    try {
+      handle(successes);
+      if (keepsUp()) {
+        send();
+      } else {
+        wake();
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      failed(e);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean keepsUp() {
+    long next = getFollower().getNextIndex();
+    return getRaftLog().getNextIndex() - next <= BEHIND_MAX && next > getRaftLog().getStartIndex();
+  }
+
+  /** Ratis' own signal is lost if the thread isn't waiting at that moment. */
+  private void wake() {
     if (wake.availablePermits() == 0) {
       wake.release();
     }
@@ -100,22 +139,46 @@ final class Appender extends LogAppenderBase {
   public void run() throws InterruptedException {
     try {
       rpc.syncVote();
+      started = true;
       while (isRunning()) {
-        for (Runnable reply = replies.poll(); reply != null; reply = replies.poll()) {
-          reply.run();
-        }
-        if (System.nanoTime() - silentUntilNanos >= 0) {
-          sendEntries();
-          sendHeartbeat();
-        }
-        endStaging();
-        var _ = wake.tryAcquire(waitNanos(), TimeUnit.NANOSECONDS);
+        var _ = wake.tryAcquire(work(), TimeUnit.NANOSECONDS);
       }
     } catch (IOException | RuntimeException | Error e) {
-      // Ratis would start another appender, which would fail too.
-      if (isRunning()) {
-        rpc.failed(e);
-      }
+      failed(e);
+    }
+  }
+
+  /** Does what is due, and returns the nanoseconds until more is. */
+  private long work() throws IOException {
+    lock.lock();
+    try {
+      handle(successes);
+      handle(troubles);
+      send();
+      endStaging();
+      return waitNanos();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static void handle(Queue<Runnable> replies) {
+    for (Runnable reply = replies.poll(); reply != null; reply = replies.poll()) {
+      reply.run();
+    }
+  }
+
+  private void send() throws IOException {
+    if (System.nanoTime() - silentUntilNanos >= 0) {
+      sendEntries();
+      sendHeartbeat();
+    }
+  }
+
+  /** Stops the member. Ratis would start another appender, which would fail too. */
+  private void failed(Throwable cause) {
+    if (isRunning()) {
+      rpc.failed(cause);
     }
   }
 
@@ -222,17 +285,24 @@ final class Appender extends LogAppenderBase {
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
     long call = CallId.getAndIncrement();
-    return rpc.append(
-        peerId,
-        getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call));
+    AppendEntriesRequestProto request =
+        getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call);
+    // Last: Ratis stops its appenders before another leader's entries can be in the log.
+    return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
   }
 
   /** Runs a handler once the reply is there. It gets null if the call failed. */
   private <T> void take(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
     var _ =
         call.whenComplete((reply, failure) -> {
-          replies.add(() -> handler.accept(reply));
-          notifyLogAppender();
+          if (reply instanceof AppendEntriesReplyProto answer
+              && answer.getResult() == AppendResult.SUCCESS) {
+            successes.add(() -> handler.accept(reply));
+            notifyLogAppender();
+          } else {
+            troubles.add(() -> handler.accept(reply));
+            wake();
+          }
         });
   }
 
