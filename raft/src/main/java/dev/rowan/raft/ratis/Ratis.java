@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -61,6 +62,8 @@ public final class Ratis implements AutoCloseable {
   private final Administration administration;
   private final LogEvents logEvents;
   private final RaftServer server;
+
+  private final AtomicInteger queued = new AtomicInteger();
 
   /** Guarded by this object. */
   private @Nullable Thread closing;
@@ -158,7 +161,7 @@ public final class Ratis implements AutoCloseable {
       administration.stepDown();
     }
     if (offers.waiting()) {
-      thread.execute(offers::discardIfNeedless);
+      queue(offers::discardIfNeedless);
     }
   }
 
@@ -184,8 +187,27 @@ public final class Ratis implements AutoCloseable {
   }
 
   private CompletableFuture<Payload> append(AppendEntriesRequestProto request) {
+    // In the same term, a follower's append waits for nothing.
+    if (queued.get() == 0
+        && leadership.division().getInfo().isFollower()
+        && request.getLeaderTerm() == leadership.term()) {
+      return appendNow(request);
+    }
     abandonElectionFor(request.getLeaderTerm());
-    return CompletableFuture.completedFuture(request).thenComposeAsync(this::appendNow, thread);
+    return CompletableFuture.completedFuture(request)
+        .thenComposeAsync(this::appendNow, this::queue);
+  }
+
+  /** Runs a task on the thread that may wait. Appends don't overtake it. */
+  private void queue(Runnable task) {
+    queued.incrementAndGet();
+    thread.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        queued.decrementAndGet();
+      }
+    });
   }
 
   private CompletableFuture<Payload> appendNow(AppendEntriesRequestProto request) {
@@ -219,7 +241,7 @@ public final class Ratis implements AutoCloseable {
             throw new CompletionException(e);
           }
         },
-        thread);
+        this::queue);
   }
 
   public Votes votes() {
