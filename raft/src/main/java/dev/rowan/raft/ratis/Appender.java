@@ -5,7 +5,6 @@ import dev.rowan.raft.files.Peers;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
@@ -216,7 +215,8 @@ final class Appender extends LogAppenderBase {
     }
     TermIndex previous = getPrevious(first);
     boolean follows = previous != null || first == getFollower().getMatchIndex() + 1 || first == 0;
-    List<LogEntryProto> entries = follows ? read(first) : List.of();
+    List<LogEntryProto> entries =
+        follows ? LogEntries.read(getRaftLog(), first, bytesMax) : List.of();
     entriesUnderWay = true;
     if (entries.isEmpty()) {
       offerSnapshot();
@@ -229,38 +229,6 @@ final class Appender extends LogAppenderBase {
           entriesUnderWay = false;
           answered(reply, first, last);
         });
-  }
-
-  /** Reads as many entries as fit into an append; none if the first one was deleted. */
-  private List<LogEntryProto> read(long first) throws IOException {
-    RaftLog log = getRaftLog();
-    List<LogEntryProto> entries = new ArrayList<>();
-    long bytes = 0;
-    for (long index = first, end = log.getNextIndex(); index < end; index++) {
-      LogEntryProto entry = entry(log, index);
-      bytes += entry == null ? 0 : entry.getSerializedSize() + Long.BYTES;
-      if (entry == null || (bytes > bytesMax && !entries.isEmpty())) {
-        break;
-      }
-      entries.add(entry);
-    }
-    return entries;
-  }
-
-  /** Returns null if the entry was deleted. Fails if its file is missing or damaged. */
-  private static @Nullable LogEntryProto entry(RaftLog log, long index) throws IOException {
-    try {
-      LogEntryProto entry = log.get(index);
-      if (entry != null || index < log.getStartIndex()) {
-        return entry;
-      }
-      throw new IOException("entry " + index + " is missing in its file");
-    } catch (IOException e) {
-      if (index < log.getStartIndex()) {
-        return null;
-      }
-      throw new IOException("Raft's log is damaged at entry " + index + ": " + e.getMessage(), e);
-    }
   }
 
   private void sendHeartbeat() {
