@@ -20,7 +20,7 @@ class OlderVersionTest {
 
   /** 52 entries in three files, a learner that came and went, and a state that is behind them. */
   @ParameterizedTest
-  @ValueSource(strings = {"/version-0.1.zip", "/version-0.2.zip"})
+  @ValueSource(strings = {"/version-0.1.zip", "/commit-5028e516.zip"})
   void folderIsContinued(String archive) throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       cluster.name(1, Ports.freeAddress());
