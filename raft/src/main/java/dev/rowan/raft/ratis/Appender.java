@@ -65,6 +65,9 @@ final class Appender extends LogAppenderBase {
   /** Entries or the offer of a snapshot. */
   private boolean entriesUnderWay;
 
+  /** Set from a failed call until the next answer. Only heartbeats are sent meanwhile. */
+  private boolean unreachable;
+
   private boolean heartbeatUnderWay;
   private long heartbeatDueNanos = System.nanoTime();
   private long silentUntilNanos = System.nanoTime();
@@ -210,7 +213,7 @@ final class Appender extends LogAppenderBase {
 
   private void sendEntries() throws IOException {
     long first = getFollower().getNextIndex();
-    if (entriesUnderWay || first >= getRaftLog().getNextIndex()) {
+    if (entriesUnderWay || unreachable || first >= getRaftLog().getNextIndex()) {
       return;
     }
     TermIndex previous = getPrevious(first);
@@ -282,7 +285,7 @@ final class Appender extends LogAppenderBase {
    */
   private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
     if (reply == null) {
-      pause();
+      notAnswered();
       return;
     }
     heard();
@@ -337,7 +340,7 @@ final class Appender extends LogAppenderBase {
 
   private void offered(@Nullable InstallSnapshotReplyProto reply, long start) {
     if (reply == null) {
-      pause();
+      notAnswered();
       return;
     }
     heard();
@@ -355,8 +358,14 @@ final class Appender extends LogAppenderBase {
   }
 
   private void heard() {
+    unreachable = false;
     heardNanos = System.nanoTime();
     getFollower().updateLastRpcResponseTime();
+  }
+
+  private void notAnswered() {
+    unreachable = true;
+    pause();
   }
 
   private void deposed(long term) {
