@@ -1,5 +1,6 @@
 package dev.rowan;
 
+import dev.rowan.quorum.SeededMember;
 import dev.rowan.commit.OutageLog;
 import dev.rowan.config.Flag;
 import dev.rowan.config.ServerConfig;
@@ -102,6 +103,7 @@ final class Opening {
     }
     RevisionLog opened = openLog(endpoint);
     try {
+      checkNotSeeded(opened, endpoint);
       if (opened.head().isFresh() && !config.isOn(Flag.BEGIN_EMPTY)) {
         if (replacesKine && kine.kineRevision() > 0) {
           // An import needs the log for itself.
@@ -121,6 +123,18 @@ final class Opening {
       throw e;
     }
     return read(opened, null);
+  }
+
+  /** Each member of a quorum would serve a store of its own. */
+  private static void checkNotSeeded(RevisionLog opened, Endpoint endpoint)
+      throws LogException, StartException {
+    if (opened.mayBeBehind() && SeededMember.isJustFilled(opened.head())) {
+      throw new StartException(
+          endpoint
+              + " was restored for a member of a quorum, but its directory doesn't name the members."
+              + " Start it once with the --name, --initial-cluster and --initial-cluster-token of"
+              + " the restore");
+    }
   }
 
   /** With the same flags, kine may use another database than Rowan. */

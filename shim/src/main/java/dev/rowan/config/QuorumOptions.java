@@ -1,5 +1,6 @@
 package dev.rowan.config;
 
+import dev.rowan.quorum.MemberFolder;
 import dev.rowan.config.ServerConfig.Addresses;
 import dev.rowan.config.ServerConfig.Timing;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -55,14 +56,16 @@ final class QuorumOptions {
   /**
    * Reads the flags.
    *
-   * @return null if there is no --initial-cluster
+   * @return null if there is no --initial-cluster, and the data directory isn't a member's
    * @throws UsageException if flags contradict each other, or need --initial-cluster
    */
   static @Nullable QuorumConfig read(
       Flags flags, Endpoint endpoint, Addresses addresses, Limits limits, Timing timing)
       throws UsageException {
     FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
-    if (cluster.isEmpty()) {
+    boolean known =
+        endpoint instanceof Endpoint.Sqlite sqlite && MemberFolder.hasMember(folder(sqlite));
+    if (cluster.isEmpty() && !known) {
       checkAlone(flags, endpoint);
       return null;
     }
@@ -86,18 +89,19 @@ final class QuorumOptions {
     }
     QuorumOptions options = new QuorumOptions(flags, cluster);
     List<Member> members = options.members();
-    options.checkAdvertised(options.self(members));
-    long clusterId = MemberIds.cluster(members.stream().map(Member::id).toList());
-    return new SeededMember(sqlite.file(), folder(sqlite), clusterId);
+    Member self = options.self(members);
+    options.checkAdvertised(self);
+    return new SeededMember(sqlite.file(), folder(sqlite), self.id(), members);
   }
 
   /**
    * People start a single etcd with flags of members too. They have no effect then, except that a
-   * server that is to join others must not serve a store of its own.
+   * server that is to join others must not begin a store of its own.
    */
   private static void checkAlone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
-    if (state.word().equals("existing")) {
+    boolean hasData = endpoint instanceof Endpoint.Sqlite(Path file) && Files.exists(file);
+    if (state.word().equals("existing") && !hasData) {
       throw endpoint instanceof Endpoint.Sqlite
           ? state.error(" needs --initial-cluster: it is for members of a quorum")
           : notPeers(flags, Flag.INITIAL_CLUSTER_STATE);
@@ -116,9 +120,11 @@ final class QuorumOptions {
     }
     if (endpoint instanceof Endpoint.Sqlite sqlite && Files.exists(folder(sqlite))) {
       throw new UsageException(
-          "--initial-cluster is missing: "
-              + folder(sqlite)
-              + " belongs to a member of a quorum; start it with the flags of that member");
+          folder(sqlite)
+              + (MemberFolder.hasMember(folder(sqlite))
+                  ? " belongs to a member of a quorum: delete its data directory, or name another"
+                  : " is where a member of a quorum keeps its log, but it names no member. Move it"
+                      + " away, or name another data directory"));
     }
   }
 
@@ -151,13 +157,12 @@ final class QuorumOptions {
           " cannot be used together: members of a quorum always wait for the disk");
     }
     Start start = start();
-    List<Member> members = members();
-    Member self = self(members);
-    if (start == Start.NEW) {
-      checkAdvertised(self);
-    }
     PeerUrl listen = listen(addresses);
-    checkSchemes(members, listen);
+    List<Member> members =
+        MemberFolder.hasMember(folder(sqlite))
+            ? laterMembers(listen)
+            : firstMembers(start, listen);
+    Member self = self(members);
     return new QuorumConfig(
         self.name(),
         members,
@@ -170,6 +175,33 @@ final class QuorumOptions {
         flags.get(Flag.STRICT_RECONFIG_CHECK).bool(),
         flags.get(Flag.MAX_LEARNERS).count(),
         PeerTlsOptions.read(flags, listen, self.peerUrls(), directory(sqlite)));
+  }
+
+  /** The members at the first start, when the flags must agree. */
+  private List<Member> firstMembers(Start start, PeerUrl listen) throws UsageException {
+    List<Member> members = members();
+    Member self = self(members);
+    if (start == Start.NEW) {
+      checkAdvertised(self);
+    }
+    checkSchemes(members, listen);
+    return members;
+  }
+
+  /**
+   * The members at a later start, when the data directory has the true ones. Without flags that
+   * agree, this member stands alone in the list.
+   */
+  private List<Member> laterMembers(PeerUrl listen) throws UsageException {
+    try {
+      if (!cluster.isEmpty()) {
+        return firstMembers(Start.NEW, listen);
+      }
+    } catch (UsageException e) {
+      flags.note("this flag is ignored, because the member has data: " + e.getMessage(), cluster);
+    }
+    // No member has the id 0.
+    return List.of(new Member(0, flags.get(Flag.NAME).text(), List.of(listen)));
   }
 
   private Start start() throws UsageException {

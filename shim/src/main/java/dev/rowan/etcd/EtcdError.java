@@ -91,8 +91,9 @@ public enum EtcdError {
   /** Rowan's own: etcd would add the member. */
   NO_PEERS(
       Code.FAILED_PRECONDITION,
-      "rowan: this server has no peers; start several over one PostgreSQL, MySQL or MariaDB,"
-          + " or a quorum by --initial-cluster"),
+      "rowan: this server has no peers. On SQLite, restart it once with --initial-cluster"
+          + " NAME=PEER_URL and --listen-peer-urls, on the same data directory; then add members."
+          + " On PostgreSQL, MySQL or MariaDB, start more servers with the same --endpoint"),
   /** Rowan's own: etcd sends its file directly and needs no space. */
   SNAPSHOT_NO_SPACE(
       Code.RESOURCE_EXHAUSTED,

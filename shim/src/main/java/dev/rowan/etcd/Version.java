@@ -30,6 +30,9 @@ public final class Version {
         + rowan()
         + "\netcd API version: "
         + ETCD
+        // Installers such as Kubespray look for etcd's own line.
+        + "\netcd Version: "
+        + ETCD
         + "\nJava: "
         + Runtime.version()
         + "\nOS/Arch: "

@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import java.nio.file.Path;
 import dev.rowan.cluster.PeerUrls;
 import dev.rowan.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
@@ -66,9 +67,10 @@ public final class Bootstrap {
    */
   public static RaftConfig raft(QuorumConfig config, @Nullable PeerTls tls, Asking asking)
       throws StartException, InterruptedException {
-    MemberIdentity known = config.known();
+    MemberFolder folder = MemberFolder.read(config.folder());
+    MemberIdentity known = folder.identity();
     if (known != null) {
-      return config.goingOn(known, tls);
+      return config.goingOn(known, folder, tls);
     }
     Bootstrap bootstrap = new Bootstrap(config, tls, asking);
     return switch (config.start()) {
@@ -120,7 +122,7 @@ public final class Bootstrap {
                   .formatted(config.newClusterId()));
     }
     if (answer != null) {
-      checkNotStarted(answer, config.self().id());
+      checkNotStarted(answer, config.self().id(), config.folder());
     }
     return config.beginning(tls);
   }
@@ -136,7 +138,7 @@ public final class Bootstrap {
       throw new IllegalStateException(
           "the answer agrees with --initial-cluster, but lacks this member");
     }
-    checkNotStarted(answer, self.getId());
+    checkNotStarted(answer, self.getId(), config.folder());
     return config.joining(answer.clusterId(), self.getId(), tls);
   }
 
@@ -199,12 +201,12 @@ public final class Bootstrap {
   }
 
   /** A member that has run has client URLs. Its name may be known before. */
-  private void checkNotStarted(Answer answer, long id) throws StartException {
+  static void checkNotStarted(Answer answer, long id, Path folder) throws StartException {
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {
       if (member.getId() == id && member.getClientUrlsCount() > 0) {
         throw new StartException(
             "member %x has already been bootstrapped, and %s does not hold its data; "
-                    .formatted(id, config.folder().getParent())
+                    .formatted(id, folder.getParent())
                 + "remove the member and add it again");
       }
     }

@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import java.io.IOException;
 import com.google.protobuf.ByteString;
 import dev.rowan.commit.Sequencer;
 import dev.rowan.dialects.LogException;
@@ -36,6 +37,9 @@ import org.slf4j.LoggerFactory;
 public final class Quorum {
   private static final Logger LOG = LoggerFactory.getLogger(Quorum.class);
 
+  /** The default of --name. */
+  private static final String DEFAULT_NAME = "default";
+
   private final QuorumConfig config;
   private final RaftConfig raft;
   private final Membership membership;
@@ -44,11 +48,11 @@ public final class Quorum {
   private final CommandRelay relay;
   private final QuorumLog log;
 
-  private Quorum(QuorumConfig config, RaftConfig raft, Path file)
+  private Quorum(QuorumConfig config, RaftConfig raft, Path file, MemberFolder folder)
       throws LogException, RaftException {
     this.config = config;
     this.raft = raft;
-    membership = new Membership(first(config, raft));
+    membership = new Membership(first(config, raft, folder));
     exchange = new PeerExchange(membership::toBytes);
     relay = new CommandRelay(raft.memberId(), ByteString::empty);
     exchange.handle(PeerExchange.Kind.COMMANDS, call -> relay.call(0, call));
@@ -75,8 +79,10 @@ public final class Quorum {
   public static Quorum open(QuorumConfig config, Path file, CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
     PeerTls tls = config.openTls();
+    Bootstrap.Asking asking = new MemberDiscovery(tls, stopAsked);
+    FirstStart firstStart = new FirstStart(config, file, asking);
     try {
-      Bootstrap.Asking asking = new MemberDiscovery(tls, stopAsked);
+      firstStart.prepare();
       RaftConfig raft = Bootstrap.raft(config, tls, asking);
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
         Bootstrap.checkLast(raft, QuorumLog.membersIn(file, raft.clusterId()), asking);
@@ -85,9 +91,10 @@ public final class Quorum {
           Bootstrap.checkLast(raft, QuorumLog.membersIn(received, raft.clusterId()), asking);
         }
       }
-      Quorum quorum = new Quorum(config, raft, file);
+      Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()));
       boolean joined = false;
       try {
+        keepFirst(config, raft);
         new JoinWait(quorum.log, raft, asking).await(stopAsked);
         joined = true;
       } finally {
@@ -103,17 +110,30 @@ public final class Quorum {
     } catch (LogException.Conflict e) {
       throw new StartException(
           e.getMessage()
-              + ". --initial-cluster and --initial-cluster-token say which cluster a member is of; a"
-              + " store that was served alone moves into a quorum by etcdctl snapshot save and rowan"
-              + " restore",
+              + ". The file and the folder "
+              + config.folder()
+              + " must be of the same member. To begin without their data, name another data"
+              + " directory",
           e);
     } catch (RaftException.AddressUnusable e) {
+      firstStart.undo();
       throw new StartException("--listen-peer-urls: " + e.getMessage(), e);
     } catch (RaftException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
+    } catch (IOException e) {
+      throw new StartException("writing to " + config.folder() + ": " + e, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("interrupted while waiting for the other members", e);
+    }
+  }
+
+  /** Stores the first members, so that the next start needs no flags, even without a leader. */
+  private static void keepFirst(QuorumConfig config, RaftConfig raft)
+      throws StartException, IOException {
+    MemberFolder folder = MemberFolder.read(config.folder());
+    if (raft.start() == RaftConfig.Start.NEW && folder.first().isEmpty()) {
+      var _ = folder.give(config.beginner(), config.members());
     }
   }
 
@@ -125,12 +145,16 @@ public final class Quorum {
   }
 
   /**
-   * The first members of the list if the cluster has none yet: those of --initial-cluster if this
-   * is one of them, or this member alone with --force-new-cluster.
+   * The first members of the list if the cluster has none yet: those in the folder, those of
+   * --initial-cluster if this is one of them, or this member alone with --force-new-cluster.
    */
-  private static List<Member> first(QuorumConfig config, RaftConfig raft) {
+  private static List<Member> first(QuorumConfig config, RaftConfig raft, MemberFolder folder) {
+    QuorumConfig.Member stored = folder.first(raft.memberId());
     if (raft.start() == RaftConfig.Start.FORCE_NEW) {
-      return List.of(listed(config.self(), raft.memberId()));
+      return List.of(listed(stored == null ? config.self() : stored, raft.memberId()));
+    }
+    if (stored != null) {
+      return folder.first().stream().map(member -> listed(member, member.id())).toList();
     }
     boolean among = config.members().stream().anyMatch(member -> member.id() == raft.memberId());
     return among && raft.clusterId() == config.newClusterId()
@@ -201,7 +225,7 @@ public final class Quorum {
         new QuorumMembers(
             new QuorumMembers.Options(
                 raft.memberId(),
-                config.name(),
+                name(),
                 clientUrls,
                 config.strictReconfig(),
                 config.learnersMax(),
@@ -215,6 +239,16 @@ public final class Quorum {
             timer);
     exchange.handle(PeerExchange.Kind.MEMBER_CHANGE, members::decide);
     return members;
+  }
+
+  /** A member that is started without --name keeps its name. */
+  private String name() {
+    return membership.view().members().stream()
+        .filter(member -> member.getId() == raft.memberId() && config.name().equals(DEFAULT_NAME))
+        .map(Member::getName)
+        .filter(name -> !name.isEmpty())
+        .findFirst()
+        .orElse(config.name());
   }
 
   /** Starts to forward commands to the leader, and to take them from other members. */

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * <p>To start the member, call {@link #openTls} and then {@link Bootstrap#raft}.
  *
  * @param name of this member, which is one of {@code members}
- * @param members the members of --initial-cluster, by their ids
+ * @param members the members of --initial-cluster, by their ids. Only this member, if it has data
+ *     and that flag is missing or contradicts the others
  * @param listen where this member listens for the others
  * @param folder of this member's log, next to the file of its data
  * @param timing from --heartbeat-interval and --election-timeout
@@ -115,49 +116,48 @@ public record QuorumConfig(
   }
 
   /**
-   * Reads whose data the folder has. It counts more than the flags.
+   * Opens a member that has data.
    *
-   * @return null if the folder is empty: the member starts for the first time
-   * @throws StartException if the data is another member's, or unreadable
+   * @throws StartException if the flags are those of another member of its cluster
    */
-  @Nullable MemberIdentity known() throws StartException {
-    MemberIdentity known;
-    try {
-      known = RaftMembers.identity(folder);
-      if (known == null) {
-        RaftMembers.checkUnused(folder);
-      }
-    } catch (RaftException e) {
-      throw new StartException(String.valueOf(e.getMessage()), e);
+  RaftConfig goingOn(MemberIdentity known, MemberFolder stored, @Nullable PeerTls peerTls)
+      throws StartException {
+    checkOwn(known);
+    LOG.atInfo()
+        .addKeyValue("memberId", Long.toHexString(known.memberId()))
+        .addKeyValue("clusterId", Long.toHexString(known.clusterId()))
+        .log(
+            "the member continues with its data; --initial-cluster, --initial-cluster-state,"
+                + " --initial-cluster-token and --initial-advertise-peer-urls are ignored");
+    Member first = stored.first(known.memberId());
+    boolean restored = !stored.begun() && first != null;
+    if (start == Start.FORCE_NEW && !restored) {
+      LOG.atWarn()
+          .addKeyValue("memberId", Long.toHexString(known.memberId()))
+          .log("the member continues alone; the others must never come back");
+      // The leader moves the member to its address in the list of members.
+      Peer alone = new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
+      return config(known, List.of(alone), RaftConfig.Start.FORCE_NEW, peerTls);
     }
+    if (first != null) {
+      List<Peer> peers = stored.first().stream().map(Member::peer).toList();
+      return config(known, peers, RaftConfig.Start.NEW, peerTls);
+    }
+    return start == Start.NEW && known.equals(beginner())
+        ? beginning(peerTls)
+        : config(known, List.of(), RaftConfig.Start.JOIN, peerTls);
+  }
+
+  /** Two processes with one id could vote twice in a term. */
+  private void checkOwn(MemberIdentity known) throws StartException {
     for (Member other : others()) {
-      if (known != null && other.id() == known.memberId()) {
+      if (other.id() == known.memberId()) {
         throw new StartException(
             "--data-dir: %s holds the data of member %s (%016x), not of %s (--name); each member"
                     .formatted(folder.getParent(), other.name(), other.id(), name)
                 + " needs a directory of its own");
       }
     }
-    return known;
-  }
-
-  /** Opens a member that has data. */
-  RaftConfig goingOn(MemberIdentity known, @Nullable PeerTls peerTls) {
-    if (start == Start.FORCE_NEW) {
-      LOG.atWarn()
-          .addKeyValue("memberId", Long.toHexString(known.memberId()))
-          .log("the member continues alone; the others must never come back");
-      Peer alone = new Peer(known.memberId(), self().address(), Peer.Role.VOTER);
-      return config(known, List.of(alone), RaftConfig.Start.FORCE_NEW, peerTls);
-    }
-    if (start == Start.NEW && known.equals(beginner())) {
-      return beginning(peerTls);
-    }
-    LOG.atInfo()
-        .addKeyValue("memberId", Long.toHexString(known.memberId()))
-        .addKeyValue("clusterId", Long.toHexString(known.clusterId()))
-        .log("the member continues with its data");
-    return config(known, List.of(), RaftConfig.Start.JOIN, peerTls);
   }
 
   /** Opens a first member of a new cluster. */
@@ -166,7 +166,8 @@ public record QuorumConfig(
     return config(beginner(), peers, RaftConfig.Start.NEW, peerTls);
   }
 
-  private MemberIdentity beginner() {
+  /** The ids of this member in a new quorum of {@code members}. */
+  MemberIdentity beginner() {
     return new MemberIdentity(newClusterId(), self().id());
   }
 

@@ -81,6 +81,7 @@ final class QuorumMachine implements RaftStateMachine {
   @Override
   public LogPosition applied() throws IOException {
     try {
+      SeededMember.adopt(file);
       file.sync();
       Note note = Note.parseFrom(file.note());
       membership.load(note.getMembers());

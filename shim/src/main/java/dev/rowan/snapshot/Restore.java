@@ -55,7 +55,8 @@ public final class Restore {
           if (Files.exists(target.folder())) {
             throw new SnapshotException(
                 target.folder()
-                    + " is of a member that has run: delete its data directory, or name another."
+                    + " is of a member that has run or was restored: delete its data directory, or name"
+ + " another."
                     + " If the folder is another program's, name another data directory");
           }
           Path content = Files.isDirectory(file) ? EtcdFolder.store(file, from.walDir()) : file;

@@ -373,6 +373,7 @@ class OptionsTest {
 
     assertThat(text.lines().toList().get(0)).matches("rowan Version: \\d+\\.\\d+\\.\\d+.*");
     assertThat(text.lines().toList().get(1)).isEqualTo("etcd API version: " + Version.ETCD);
+    assertThat(text.lines()).contains("etcd Version: " + Version.ETCD);
   }
 
   private static Invocation.Serve serve(String line) throws UsageException {

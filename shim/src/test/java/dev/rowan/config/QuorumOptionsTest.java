@@ -277,16 +277,49 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void membersDataIsNotServedWithoutTheQuorum() throws Exception {
+  void aLogThatNamesNoMemberIsNotServedAlone() throws Exception {
     Path folder = Files.createDirectory(directory.resolve("raft"));
 
     assertThatThrownBy(() -> serve("--data-dir=" + directory))
         .isInstanceOf(UsageException.class)
-        .hasMessage(
-            "--initial-cluster is missing: "
-                + folder
-                + " belongs to a member of a quorum; start it with the flags of that member");
+        .hasMessageStartingWith(folder + " is where a member of a quorum keeps its log");
     assertThat(quorum(ONE + "--data-dir=" + directory).folder()).isEqualTo(folder);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--name=a | false",
+        "--initial-cluster-state=existing | false",
+        "--force-new-cluster | false",
+        "--name=a --initial-cluster=a=http://h:1 | false",
+        "--name=new --initial-cluster=a=http://h:1 | true",
+        "--name=a --initial-cluster=a=http://h:1 --initial-advertise-peer-urls=http://h:2 | true",
+        "--name=a --initial-cluster=a=http://h:1,b=http://h:1 | true",
+        "--name=a --initial-cluster=nonsense | true"
+      })
+  void aMemberWithDataNeedsNoInitialFlags(String line, boolean warned) throws Exception {
+    Files.createFile(Files.createDirectory(directory.resolve("raft")).resolve("member"));
+
+    Invocation.Serve serve = serve(line + " --data-dir=" + directory);
+
+    assertThat(serve.config().quorum()).isNotNull();
+    assertThat(serve.notes())
+        .hasSize(warned ? 1 : 0)
+        .allMatch(note -> note.message().startsWith("this flag is ignored"));
+  }
+
+  @Test
+  void aSingleServerWithDataIgnoresTheState() throws Exception {
+    Files.createFile(directory.resolve("rowan.db"));
+
+    Invocation.Serve serve = serve("--initial-cluster-state=existing --data-dir=" + directory);
+
+    assertThat(serve.config().quorum()).isNull();
+    assertThat(serve.notes())
+        .extracting(Flags.Note::value)
+        .containsExactly("--initial-cluster-state");
   }
 
   @Test

@@ -76,10 +76,12 @@ class RestoreOptionsTest {
     assertThat(member.file()).isEqualTo(Path.of("/d", "rowan.db"));
     assertThat(member.folder()).isEqualTo(Path.of("/d", "raft"));
     String other = line.replace("--name a", "--name b") + " --initial-cluster-token=etcd-cluster";
-    assertThat(((Invocation.Restore) parse(other, Map.of())).member()).isEqualTo(member);
+    SeededMember b = Objects.requireNonNull(((Invocation.Restore) parse(other, Map.of())).member());
+    assertThat(b.members()).isEqualTo(member.members());
+    assertThat(b.memberId()).isNotEqualTo(member.memberId());
     Map<String, String> env =
         Map.of("ETCD_DATA_DIR", "/d", "ETCD_NAME", "b", "ETCD_INITIAL_CLUSTER", cluster);
-    assertThat(((Invocation.Restore) parse("restore s.db", env)).member()).isEqualTo(member);
+    assertThat(((Invocation.Restore) parse("restore s.db", env)).member()).isEqualTo(b);
   }
 
   @ParameterizedTest

@@ -1,5 +1,7 @@
 package dev.rowan.snapshot;
 
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.PeerUrl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -283,9 +285,10 @@ class RestoreTest {
     }
   }
 
-  private SeededMember member(String name, long clusterId) {
+  private SeededMember member(String name) {
     Path data = folder.resolve(name);
-    return new SeededMember(data.resolve("rowan.db"), data.resolve("raft"), clusterId);
+    var only = new QuorumConfig.Member(7, "a", List.of(PeerUrl.parse("http://a:1")));
+    return new SeededMember(data.resolve("rowan.db"), data.resolve("raft"), 7, List.of(only));
   }
 
   @Test
@@ -295,30 +298,30 @@ class RestoreTest {
     channel.close();
 
     Head one =
-        Restore.restore(new RestoreSource(file(), true, 0), member("m1", 7), Progress.IGNORED)
+        Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED)
             .head();
     Head other =
-        Restore.restore(new RestoreSource(file(), true, 0), member("m2", 7), Progress.IGNORED)
+        Restore.restore(new RestoreSource(file(), true, 0), member("m2"), Progress.IGNORED)
             .head();
 
     assertThat(one).isEqualTo(other);
-    assertThat(one.clusterId()).isEqualTo(7);
+    assertThat(one.clusterId()).isEqualTo(member("m1").clusterId());
     assertThat(one.token()).isPositive();
-    try (MemberFile opened = MemberFile.open(member("m1", 7).file(), 7)) {
+    try (MemberFile opened = MemberFile.open(member("m1").file(), one.clusterId())) {
       assertThat(opened.log().head()).isEqualTo(one);
       Note note = Note.parseFrom(opened.note());
       assertThat(note.hasApplied()).isTrue();
       assertThat(note.getApplied()).isEqualTo(Note.Applied.getDefaultInstance());
     }
     assertThat(
-            Restore.restore(new RestoreSource(file(), true, 9), member("m4", 7), Progress.IGNORED)
+            Restore.restore(new RestoreSource(file(), true, 9), member("m4"), Progress.IGNORED)
                 .head()
                 .token())
         .as("with another revision")
         .isNotEqualTo(one.token());
     Files.write(file(), new byte[512], StandardOpenOption.APPEND);
     assertThat(
-            Restore.restore(new RestoreSource(file(), true, 0), member("m3", 7), Progress.IGNORED)
+            Restore.restore(new RestoreSource(file(), true, 0), member("m3"), Progress.IGNORED)
                 .head()
                 .token())
         .as("of another file")
@@ -330,12 +333,12 @@ class RestoreTest {
     put(2, 0, A);
     writer.finish();
     channel.close();
-    Files.createDirectories(member("m1", 7).folder());
+    Files.createDirectories(member("m1").folder());
 
     assertThatThrownBy(() ->
-            Restore.restore(new RestoreSource(file(), true, 0), member("m1", 7), Progress.IGNORED))
+            Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED))
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining("raft is of a member that has run");
-    assertThat(member("m1", 7).file()).doesNotExist();
+    assertThat(member("m1").file()).doesNotExist();
   }
 }

@@ -74,6 +74,16 @@ public final class MemberFile implements AutoCloseable {
     return new MemberFile(path, clusterId, openLog(path, clusterId));
   }
 
+  /**
+   * Opens a file of any cluster, also a single server's.
+   *
+   * @throws LogException.Unavailable if the file is missing or in use
+   */
+  public static MemberFile openExisting(Path path) throws LogException {
+    SqliteLog log = ExistingFile.openAny(path);
+    return new MemberFile(path, log.head().clusterId(), log);
+  }
+
   private static SqliteLog openLog(Path path, long clusterId) throws LogException {
     SqliteLog log = SqliteLog.open(path, DatabaseFile.Sync.CHECKPOINTS, clusterId);
     long found = log.head().clusterId();

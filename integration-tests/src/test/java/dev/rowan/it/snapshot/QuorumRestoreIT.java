@@ -103,7 +103,7 @@ final class QuorumRestoreIT {
       ServerProcess refused = restore(group, snapshot, 0);
 
       assertThat(refused.awaitExit()).isEqualTo(1);
-      assertThat(refused.log()).contains("is of a member that has run: delete its data directory");
+      assertThat(refused.log()).contains("is of a member that has run or was restored: delete");
     }
   }
 

@@ -1,5 +1,9 @@
 package dev.rowan.raft.files;
 
+import dev.rowan.raft.Beginning;
+import java.io.Reader;
+import java.io.InputStreamReader;
+import java.util.stream.Stream;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -16,14 +20,15 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /** The file that says to which cluster and member a folder belongs. */
-final class IdentityFile {
+public final class IdentityFile {
   private static final String NAME = "member";
   private static final String CLUSTER = "cluster";
   private static final String MEMBER = "member";
   private static final String BEGUN = "begun";
+  private static final String FIRST = "first";
   private static final int HEX = 16;
 
-  /** More than the file ever has. */
+  /** The beginning of the file, which has {@link #BEGUN}. */
   private static final int BYTES_MAX = 512;
 
   private final RaftConfig config;
@@ -52,13 +57,55 @@ final class IdentityFile {
     }
   }
 
+  /** Reads how a folder's member began. The folder need not exist. */
+  public static Beginning beginning(Path folder) throws IOException {
+    Path file = folder.resolve(NAME);
+    Properties known = Files.exists(file) ? properties(file) : new Properties();
+    return new Beginning(
+        Boolean.parseBoolean(known.getProperty(BEGUN)), known.getProperty(FIRST, ""));
+  }
+
+  /** Gives a folder to a member, durably. Makes the folder if it is missing. */
+  public static void write(Path folder, MemberIdentity identity, Beginning beginning)
+      throws IOException {
+    Properties properties = new Properties();
+    properties.setProperty(CLUSTER, hex(identity.clusterId()));
+    properties.setProperty(MEMBER, hex(identity.memberId()));
+    properties.setProperty(BEGUN, Boolean.toString(beginning.begun()));
+    if (!beginning.first().isEmpty()) {
+      properties.setProperty(FIRST, beginning.first());
+    }
+    StringWriter text = new StringWriter();
+    properties.store(text, null);
+    Files.createDirectories(folder);
+    DurableFiles.write(
+        folder.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+    DurableFiles.syncFolder(folder.toAbsolutePath().resolveSibling("."));
+  }
+
+  /** Deletes a folder that has nothing but this file. Leaves any other folder as it is. */
+  public static void release(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      if (files.count() != 1) {
+        return;
+      }
+    }
+    Files.delete(folder.resolve(NAME));
+    Files.delete(folder);
+  }
+
+  /** Whether a folder has a member. */
+  public static boolean isIn(Path folder) {
+    return Files.exists(folder.resolve(NAME));
+  }
+
   private static long id(Properties known, String name) {
     return Long.parseUnsignedLong(known.getProperty(name, ""), HEX);
   }
 
   private static Properties properties(Path file) throws IOException {
     Properties properties = new Properties();
-    try (InputStream in = Files.newInputStream(file)) {
+    try (Reader in = new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8)) {
       properties.load(in);
     }
     return properties;
@@ -103,13 +150,10 @@ final class IdentityFile {
 
   /** Replaces the file, durably. */
   void write(boolean begun) throws IOException {
-    Properties properties = new Properties();
-    properties.setProperty(CLUSTER, hex(config.clusterId()));
-    properties.setProperty(MEMBER, hex(config.memberId()));
-    properties.setProperty(BEGUN, Boolean.toString(begun));
-    StringWriter text = new StringWriter();
-    properties.store(text, null);
-    DurableFiles.write(file, ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+    write(
+        config.folder(),
+        new MemberIdentity(config.clusterId(), config.memberId()),
+        new Beginning(begun, beginning(config.folder()).first()));
   }
 
   private static String hex(long id) {

@@ -1,5 +1,7 @@
 package dev.rowan.raft.member;
 
+import dev.rowan.raft.Beginning;
+import dev.rowan.raft.files.IdentityFile;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.MemberIdentity;
@@ -80,6 +82,27 @@ public final class RaftMembers {
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return RaftFolder.identity(folder);
+  }
+
+  /** Whether a folder has a member, without reading its file. The folder need not exist. */
+  public static boolean hasMember(Path folder) {
+    return IdentityFile.isIn(folder);
+  }
+
+  /** Reads how far a folder's member has begun. The folder need not exist. */
+  public static Beginning beginning(Path folder) throws IOException {
+    return IdentityFile.beginning(folder);
+  }
+
+  /** Gives a folder to a member, durably. Makes the folder if it is missing. */
+  public static void give(Path folder, MemberIdentity identity, Beginning beginning)
+      throws IOException {
+    IdentityFile.write(folder, identity, beginning);
+  }
+
+  /** Deletes a folder that has nothing but what {@link #give} wrote. */
+  public static void release(Path folder) throws IOException {
+    IdentityFile.release(folder);
   }
 
   /**
