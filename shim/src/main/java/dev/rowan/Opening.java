@@ -1,6 +1,5 @@
 package dev.rowan;
 
-import dev.rowan.quorum.SeededMember;
 import dev.rowan.commit.OutageLog;
 import dev.rowan.config.Flag;
 import dev.rowan.config.ServerConfig;
@@ -13,6 +12,7 @@ import dev.rowan.etcd.StartException;
 import dev.rowan.http.StartPages;
 import dev.rowan.http.StartPages.Stage;
 import dev.rowan.quorum.Quorum;
+import dev.rowan.quorum.SeededMember;
 import dev.rowan.transfer.NewerSource;
 import dev.rowan.transfer.Predecessor;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package dev.rowan.config;
 
-import dev.rowan.quorum.MemberFolder;
 import dev.rowan.config.ServerConfig.Addresses;
 import dev.rowan.config.ServerConfig.Timing;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.etcd.HostPort;
 import dev.rowan.grpc.Limits;
+import dev.rowan.quorum.MemberFolder;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.QuorumConfig.Member;
@@ -159,9 +159,7 @@ final class QuorumOptions {
     Start start = start();
     PeerUrl listen = listen(addresses);
     List<Member> members =
-        MemberFolder.hasMember(folder(sqlite))
-            ? laterMembers(listen)
-            : firstMembers(start, listen);
+        MemberFolder.hasMember(folder(sqlite)) ? laterMembers(listen) : firstMembers(start, listen);
     Member self = self(members);
     return new QuorumConfig(
         self.name(),

@@ -1,6 +1,5 @@
 package dev.rowan.quorum;
 
-import java.nio.file.Path;
 import dev.rowan.cluster.PeerUrls;
 import dev.rowan.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
@@ -8,6 +7,7 @@ import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -134,7 +134,9 @@ final class FirstStart {
     boolean restored = SeededMember.isJustFilled(head) && head.revision() > 1;
     if (!restored && config.start() != Start.FORCE_NEW) {
       throw new StartException(
-          file + " has a single server's store, and --initial-cluster lists other members" + advice);
+          file
+              + " has a single server's store, and --initial-cluster lists other members"
+              + advice);
     }
     for (Member other : config.others()) {
       if (asking.ask(other.address()) != null) {

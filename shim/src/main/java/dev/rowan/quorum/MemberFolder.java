@@ -2,9 +2,9 @@ package dev.rowan.quorum;
 
 import dev.rowan.etcd.StartException;
 import dev.rowan.quorum.QuorumConfig.Member;
+import dev.rowan.raft.Beginning;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.Beginning;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.IOException;
 import java.nio.file.Path;

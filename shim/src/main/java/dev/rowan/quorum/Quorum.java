@@ -1,6 +1,5 @@
 package dev.rowan.quorum;
 
-import java.io.IOException;
 import com.google.protobuf.ByteString;
 import dev.rowan.commit.Sequencer;
 import dev.rowan.dialects.LogException;
@@ -19,6 +18,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
 import dev.rowan.raft.member.RaftMembers;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

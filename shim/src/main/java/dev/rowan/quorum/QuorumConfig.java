@@ -7,8 +7,6 @@ import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftException;
-import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.tls.PeerContexts;
 import dev.rowan.tls.PeerTlsConfig;
 import java.net.InetSocketAddress;
@@ -136,7 +134,8 @@ public record QuorumConfig(
           .addKeyValue("memberId", Long.toHexString(known.memberId()))
           .log("the member continues alone; the others must never come back");
       // The leader moves the member to its address in the list of members.
-      Peer alone = new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
+      Peer alone =
+          new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
       return config(known, List.of(alone), RaftConfig.Start.FORCE_NEW, peerTls);
     }
     if (first != null) {

@@ -1,11 +1,6 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.quorum.QuorumConfig.Member;
-import dev.rowan.quorum.members.MemberIds;
-import dev.rowan.raft.MemberIdentity;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -13,8 +8,13 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.sqlite.MemberFile;
 import dev.rowan.proto.rowanpb.Note;
+import dev.rowan.quorum.QuorumConfig.Member;
+import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.raft.MemberIdentity;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member of a new quorum that gets its first state before it runs, from a restore. Each member
@@ -100,7 +100,8 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
   }
 
   /** Syncs the file at the end, because its commits don't wait for the disk. */
-  private record Seeding(SeededMember member, MemberFile opened, Filling filling) implements Filling {
+  private record Seeding(SeededMember member, MemberFile opened, Filling filling)
+      implements Filling {
     @Override
     public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
       filling.add(rows, meta);

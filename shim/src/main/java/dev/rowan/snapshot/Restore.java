@@ -56,7 +56,7 @@ public final class Restore {
             throw new SnapshotException(
                 target.folder()
                     + " is of a member that has run or was restored: delete its data directory, or name"
- + " another."
+                    + " another."
                     + " If the folder is another program's, name another data directory");
           }
           Path content = Files.isDirectory(file) ? EtcdFolder.store(file, from.walDir()) : file;

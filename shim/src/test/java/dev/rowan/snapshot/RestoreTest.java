@@ -1,7 +1,5 @@
 package dev.rowan.snapshot;
 
-import dev.rowan.quorum.QuorumConfig;
-import dev.rowan.quorum.PeerUrl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +16,8 @@ import dev.rowan.lease.LeaseRows;
 import dev.rowan.proto.authpb.User;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.Note;
+import dev.rowan.quorum.PeerUrl;
+import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.snapshot.bolt.BoltBucket;
 import dev.rowan.snapshot.bolt.BoltWriter;
@@ -298,11 +298,9 @@ class RestoreTest {
     channel.close();
 
     Head one =
-        Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED)
-            .head();
+        Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED).head();
     Head other =
-        Restore.restore(new RestoreSource(file(), true, 0), member("m2"), Progress.IGNORED)
-            .head();
+        Restore.restore(new RestoreSource(file(), true, 0), member("m2"), Progress.IGNORED).head();
 
     assertThat(one).isEqualTo(other);
     assertThat(one.clusterId()).isEqualTo(member("m1").clusterId());

@@ -1,14 +1,13 @@
 package dev.rowan.raft.files;
 
 import dev.rowan.raft.Beginning;
-import java.io.Reader;
-import java.io.InputStreamReader;
-import java.util.stream.Stream;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +16,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Properties;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The file that says to which cluster and member a folder belongs. */

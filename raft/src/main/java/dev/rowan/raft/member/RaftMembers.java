@@ -1,7 +1,6 @@
 package dev.rowan.raft.member;
 
 import dev.rowan.raft.Beginning;
-import dev.rowan.raft.files.IdentityFile;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.MemberIdentity;
@@ -11,6 +10,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.raft.files.IdentityFile;
 import dev.rowan.raft.files.OwnFiles;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
