@@ -16,16 +16,18 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  * has no entries but the commit index. It is sent as soon as the commit index moves, because the
  * other member answers its clients only once it knows. It also reaches a member whose disk is slow.
  *
- * <p>While the member keeps up, whichever thread has news sends them. All that may wait for Ratis'
- * lock or for the disk happens on the appender's own thread.
+ * <p>While the member keeps up, whichever thread has news sends them. Otherwise the appender's own
+ * thread does, because it may have to read files. None takes Ratis' lock: a leader that steps down
+ * holds it while it waits for its appenders.
  */
 final class Appender extends LogAppenderBase {
   /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
@@ -51,10 +54,8 @@ final class Appender extends LogAppenderBase {
   private final long bytesMax;
   private final Semaphore wake = new Semaphore(0);
 
-  /** Handlers of successful appends, and of all other replies. */
-  private final Queue<Runnable> successes = new ConcurrentLinkedQueue<>();
-
-  private final Queue<Runnable> troubles = new ConcurrentLinkedQueue<>();
+  /** Handlers of replies that have arrived. */
+  private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean started;
   private volatile long heardNanos = System.nanoTime();
@@ -112,7 +113,7 @@ final class Appender extends LogAppenderBase {
       return;
     }
     try {
-      handle(successes);
+      handleReplies();
       if (keepsUp()) {
         send();
       } else {
@@ -154,8 +155,7 @@ final class Appender extends LogAppenderBase {
   private long work() throws IOException {
     lock.lock();
     try {
-      handle(successes);
-      handle(troubles);
+      handleReplies();
       send();
       endStaging();
       return waitNanos();
@@ -164,7 +164,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  private static void handle(Queue<Runnable> replies) {
+  private void handleReplies() {
     for (Runnable reply = replies.poll(); reply != null; reply = replies.poll()) {
       reply.run();
     }
@@ -255,25 +255,23 @@ final class Appender extends LogAppenderBase {
   private CompletableFuture<AppendEntriesReplyProto> append(
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
-    long call = CallId.getAndIncrement();
-    AppendEntriesRequestProto request =
-        getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call);
+    AppendEntriesRequestProto request = request(entries, previous);
     // Last: Ratis stops its appenders before another leader's entries can be in the log.
     return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
+  }
+
+  private AppendEntriesRequestProto request(
+      List<LogEntryProto> entries, @Nullable TermIndex previous) {
+    return getLeaderState()
+        .newAppendEntriesRequestProto(getFollower(), entries, previous, CallId.getAndIncrement());
   }
 
   /** Runs a handler once the reply is there. It gets null if the call failed. */
   private <T> void take(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
     var _ =
         call.whenComplete((reply, failure) -> {
-          if (reply instanceof AppendEntriesReplyProto answer
-              && answer.getResult() == AppendResult.SUCCESS) {
-            successes.add(() -> handler.accept(reply));
-            notifyLogAppender();
-          } else {
-            troubles.add(() -> handler.accept(reply));
-            wake();
-          }
+          replies.add(() -> handler.accept(reply));
+          notifyLogAppender();
         });
   }
 
@@ -327,14 +325,21 @@ final class Appender extends LogAppenderBase {
   }
 
   private void offerSnapshot() {
-    RaftLog log = getRaftLog();
-    TermIndex first = log.getTermIndex(log.getStartIndex());
-    TermIndex start = first == null ? TermIndex.valueOf(0, log.getStartIndex()) : first;
+    long start = getRaftLog().getStartIndex();
+    RaftConfiguration members = getServer().getRaftConf();
+    AppendEntriesRequestProto envelope = request(List.of(), null);
+    InstallSnapshotRequestProto.Builder offer =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(envelope.getServerRequest())
+            .setLeaderTerm(envelope.getLeaderTerm())
+            .setLastRaftConfigurationLogEntryProto(
+                LogProtoUtils.toLogEntryProto(members, null, members.getLogEntryIndex()));
+    offer.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(start);
     take(
-        rpc.offer(peerId, newInstallSnapshotNotificationRequest(start)),
+        rpc.offer(peerId, offer.build()),
         reply -> {
           entriesUnderWay = false;
-          offered(reply, start.getIndex());
+          offered(reply, start);
         });
   }
 
@@ -369,7 +374,7 @@ final class Appender extends LogAppenderBase {
   }
 
   private void deposed(long term) {
-    var _ = onFollowerTerm(term);
+    var _ = getLeaderState().onFollowerTerm(getFollower(), term);
     pause();
   }
 

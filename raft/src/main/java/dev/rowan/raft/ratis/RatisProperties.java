@@ -42,8 +42,9 @@ final class RatisProperties {
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, election.multiply(1.5));
     RaftServerConfigKeys.Rpc.setSleepTime(properties, time(timing.heartbeat()));
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
-    // With the default, a leader that lost the others would not stand again for 10 s.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, election);
+    // With the default, a leader that lost the others would not stand again for 10 s. A
+    // leader also steps down after a pause of its process that is as long.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, election.multiply(2));
     // By default Ratis closes the member after the process was suspended for 60 s.
     RaftServerConfigKeys.setCloseThreshold(
         properties, TimeDuration.valueOf(Duration.ofDays(3650).toSeconds(), TimeUnit.SECONDS));
