@@ -46,7 +46,7 @@ database:
 # For mode quorum.
 quorum:
   # new for the first start. Set it to existing once the quorum serves, so that members without data
-  # join it. The first start after a restore needs new again. The README has the steps.
+  # join it. Members with data, also restored ones, ignore it. The README has the steps.
   initialClusterState: new
   # Distinguishes quorums whose members have the same URLs. Empty: namespace and release name. Change
   # it only to restore a snapshot.

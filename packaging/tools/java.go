@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"strings"
 )
@@ -13,7 +14,8 @@ const home = "/opt/rowan"
 func command(more, cluster string, terminal bool, args []string) []string {
 	// A quorum's member loads more classes. One cache for both would cost a single server memory.
 	kind := "alone"
-	if cluster != "" || strings.Contains(" "+strings.Join(args, " "), " --initial-cluster") {
+	if cluster != "" || strings.Contains(" "+strings.Join(args, " "), " --initial-cluster") ||
+		hasMember(args, os.Getenv) {
 		kind = "quorum"
 	}
 	command := []string{home + "/runtime/bin/java"}
@@ -32,6 +34,23 @@ func command(more, cluster string, terminal bool, args []string) []string {
 		"-Drowan.terminal="+word,
 		"-cp", home+"/lib/rowan.jar", "dev.rowan.Main")
 	return append(command, args...)
+}
+
+// hasMember reports whether the data directory is a member's, which needs no flag that says so.
+func hasMember(args []string, getenv func(string) string) bool {
+	value := func(flag, variable string) string {
+		found := getenv(variable)
+		for i, arg := range args {
+			if rest, ok := strings.CutPrefix(arg, flag+"="); ok {
+				found = rest
+			} else if arg == flag && i+1 < len(args) {
+				found = args[i+1]
+			}
+		}
+		return found
+	}
+	name := cmp.Or(value("--name", "ETCD_NAME"), "default")
+	return exists(cmp.Or(value("--data-dir", "ETCD_DATA_DIR"), name+".rowan") + "/raft/member")
 }
 
 func exists(path string) bool {

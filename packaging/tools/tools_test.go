@@ -62,6 +62,20 @@ func TestTheServerIsStartedWithItsOwnFlagsLast(t *testing.T) {
 	}
 }
 
+func TestAMemberIsKnownByItsDirectory(t *testing.T) {
+	data := t.TempDir()
+	unset := func(string) string { return "" }
+	if hasMember([]string{"--data-dir", data}, unset) {
+		t.Fatal("an empty directory has a member")
+	}
+	if err := os.MkdirAll(data+"/raft/member", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if !hasMember([]string{"--data-dir", data}, unset) || !hasMember([]string{"--data-dir=" + data}, unset) {
+		t.Fatal("the member was not found")
+	}
+}
+
 func TestACommandMayBeginWithAnotherProgram(t *testing.T) {
 	for line, want := range map[string]string{
 		"etcdctl endpoint health": "/bin/etcdctl",

@@ -3,8 +3,21 @@
 # from the arguments of the script that does.
 
 # A quorum's member has classes of its own; a cache with both would take memory of either.
+# The wrong cache only makes the start slower.
 kind=alone
 case " $* ${ETCD_INITIAL_CLUSTER:+--initial-cluster} " in *" --initial-cluster"*) kind=quorum ;; esac
+
+# A member with data needs no flag that says so.
+has_member() (
+  name=${ETCD_NAME:-default} data=${ETCD_DATA_DIR:-} before=
+  for argument; do
+    case $before in --name) name=$argument ;; --data-dir) data=$argument ;; esac
+    case $argument in --name=*) name=${argument#*=} ;; --data-dir=*) data=${argument#*=} ;; esac
+    before=$argument
+  done
+  [ -e "${data:-$name.rowan}/raft/member" ]
+)
+if has_member "$@"; then kind=quorum; fi
 
 # launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: becomes the server.
 # OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: folders of Netty's and SQLite's libraries,

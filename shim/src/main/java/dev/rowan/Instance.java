@@ -1,6 +1,7 @@
 package dev.rowan;
 
 import dev.rowan.access.Authenticator;
+import dev.rowan.access.SurvivorGate;
 import dev.rowan.apply.Change;
 import dev.rowan.apply.Command;
 import dev.rowan.apply.StoreState;
@@ -69,6 +70,10 @@ final class Instance implements AutoCloseable {
   final Identity identity;
   final Sequencer sequencer;
   final ReadGate gate;
+
+  /** Null without a quorum. */
+  final @Nullable SurvivorGate survivor;
+
   private final LogPoller poller;
   final Instances instances;
   final Leadership leadership;
@@ -131,6 +136,15 @@ final class Instance implements AutoCloseable {
     past.start(sequencer, () -> members != null || leadership.leads(), metrics);
     authenticator = new Authenticator(read.auth(), config.auth().jwt(), sequencer);
     gate = new ReadGate(revisionLog, state.index(), sequencer, requestTimeout, host.loop(), fatal);
+    survivor =
+        members == null
+            ? null
+            : new SurvivorGate(
+                gate::whenCurrent,
+                members::leaderless,
+                config.timing().electionTimeout(),
+                threads.timer,
+                host.loop());
     poller = new LogPoller(revisionLog, state.index(), sequencer, fatal);
     HistoryConfig history = config.history();
     pruner =

@@ -4,12 +4,15 @@ import dev.rowan.config.CommandLine;
 import dev.rowan.config.Flags;
 import dev.rowan.config.Invocation;
 import dev.rowan.config.UsageException;
+import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.etcd.StartException;
 import dev.rowan.etcd.Version;
 import dev.rowan.inspect.Inspector;
 import dev.rowan.inspect.StandardOutput;
 import dev.rowan.logging.Logging;
+import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.SeededMember;
+import dev.rowan.quorum.StoppedStore;
 import dev.rowan.snapshot.Export;
 import dev.rowan.snapshot.ProgressBar;
 import dev.rowan.snapshot.Restore;
@@ -24,6 +27,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -114,7 +118,8 @@ public final class Main {
         switch (request) {
           case Invocation.Restore restore -> restore(restore, progress).text("restored");
           case Invocation.Copy copy ->
-              Copy.copy(copy.from(), copy.to(), copy.at(), progress).text("copied");
+              Copy.copy(copy.from(), copy.to(), copy.at(), progress).text("copied")
+                  + memberNote(copy.from(), copy.at());
           case Invocation.LiveImport live ->
               LiveImport.read(live.from(), live.to(), progress).text();
           case Invocation.KineImport kine ->
@@ -131,7 +136,19 @@ public final class Main {
   private static String exported(Invocation.Export export, ProgressBar progress)
       throws SnapshotException {
     long bytes = Export.write(export.from(), export.file(), export.at(), progress);
-    return "exported to " + export.file() + ": " + bytes + " bytes\n";
+    return "exported to "
+        + export.file()
+        + ": "
+        + bytes
+        + " bytes\n"
+        + memberNote(export.from(), export.at());
+  }
+
+  private static String memberNote(Endpoint from, @Nullable Moment at) {
+    return at == null && StoppedStore.isMember(from)
+        ? "This is one member's copy, with all of its log. Writes that this member had not"
+            + " received are missing.\n"
+        : "";
   }
 
   private static RestoreReport restore(Invocation.Restore request, ProgressBar progress)

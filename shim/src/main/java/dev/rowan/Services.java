@@ -45,6 +45,7 @@ final class Services {
             instance.authenticator,
             instance.state.index(),
             instance.gate,
+            instance.survivor,
             config.isOn(Flag.CLIENT_CERT_AUTH));
   }
 

@@ -181,6 +181,8 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("FileReads")
         .and()
+        .doNotHaveSimpleName("StoppedStore")
+        .and()
         .haveNameNotMatching("dev\\.rowan\\.quorum\\.SeededMember.*")
         .should()
         .dependOnClassesThat()

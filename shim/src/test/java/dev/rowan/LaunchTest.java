@@ -40,6 +40,17 @@ final class LaunchTest {
     assertThat(launched(name)).isEqualTo(command);
   }
 
+  @Test
+  void aMembersDirectoryGetsTheCacheOfAQuorum(@TempDir Path data) throws IOException {
+    String script = ". src/main/launcher/launch.sh && echo $kind";
+    var launch = new ProcessBuilder("sh", "-euc", script, "rowan", "--data-dir", data.toString());
+    assertThat(Exec.output(launch)).isEqualTo("alone\n");
+
+    Files.createFile(Files.createDirectory(data.resolve("raft")).resolve("member"));
+
+    assertThat(Exec.output(launch)).isEqualTo("quorum\n");
+  }
+
   /** Java takes C for a locale that is missing, and prints question marks for letters. */
   @ParameterizedTest
   @CsvSource({"LANG, ''", "LANG, C", "LANG, xx_XX.UTF-8", "LC_TIME, xx_XX.UTF-8"})

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * their metadata.
  *
  * <p>Over a shared log, this instance may learn half a second late what others wrote. It catches up
- * before it refuses a call, and before it allows one that nothing checks again.
+ * before it refuses a call, and before it allows one that nothing checks again. A member without a
+ * majority can't catch up: it decides about maintenance calls by its own copy.
  */
 public final class AuthInterceptor {
   private static final Metadata.Key<String> TOKEN =
@@ -47,19 +48,26 @@ public final class AuthInterceptor {
   private final Authenticator authenticator;
   private final KeyIndex index;
   private final ReadGate gate;
+  private final @Nullable SurvivorGate survivor;
   private final boolean certificatesNameUsers;
 
   /**
    * Makes the interceptor.
    *
    * @param gate lets a call wait until this instance has read what others wrote
+   * @param survivor null without a quorum
    * @param certificatesNameUsers {@code --client-cert-auth}
    */
   public AuthInterceptor(
-      Authenticator authenticator, KeyIndex index, ReadGate gate, boolean certificatesNameUsers) {
+      Authenticator authenticator,
+      KeyIndex index,
+      ReadGate gate,
+      @Nullable SurvivorGate survivor,
+      boolean certificatesNameUsers) {
     this.authenticator = authenticator;
     this.index = index;
     this.gate = gate;
+    this.survivor = survivor;
     this.certificatesNameUsers = certificatesNameUsers;
   }
 
@@ -118,7 +126,17 @@ public final class AuthInterceptor {
     }
 
     private ServerCall.Listener<Q> authorizeWhenCurrent() {
-      return AwaitedCall.start(gate, call, () -> authorize(true));
+      return AwaitedCall.start(this::await, call, () -> authorize(true));
+    }
+
+    private void await(ReadGate.Read read) {
+      if (survivor == null || rule != CallRule.ROOT_CHECKED_ONCE) {
+        gate.whenCurrent(read);
+        return;
+      }
+      // etcdctl gives the other calls only 5 s, and they promise no acknowledged write.
+      boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
+      survivor.whenCurrentOrAlone(snapshot ? SurvivorGate.SNAPSHOT_ELECTIONS : 1, read);
     }
 
     private ServerCall.Listener<Q> authorize(boolean current) {

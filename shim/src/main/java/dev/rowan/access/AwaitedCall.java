@@ -31,9 +31,11 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
    * @param beginning begins the call and returns its listener
    */
   static <Q> ServerCall.Listener<Q> start(
-      ReadGate gate, ServerCall<Q, ?> call, Supplier<ServerCall.Listener<Q>> beginning) {
+      Consumer<ReadGate.Read> gate,
+      ServerCall<Q, ?> call,
+      Supplier<ServerCall.Listener<Q>> beginning) {
     AwaitedCall<Q> awaited = new AwaitedCall<>();
-    gate.whenCurrent(
+    gate.accept(
         new ReadGate.Read() {
           @Override
           public void run() {

@@ -15,7 +15,7 @@ enum CallRule {
   USER,
   /** Users with the role root. The service checks it again, or does nothing. */
   ROOT,
-  /** Users with the role root. Nothing checks it again. */
+  /** Users with the role root. Nothing checks it again. Served also without a majority. */
   ROOT_CHECKED_ONCE,
   /** Any user may list alarms. Changing them takes the role root. */
   ALARM;

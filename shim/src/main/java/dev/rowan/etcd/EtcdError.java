@@ -92,7 +92,7 @@ public enum EtcdError {
   NO_PEERS(
       Code.FAILED_PRECONDITION,
       "rowan: this server has no peers. On SQLite, restart it once with --initial-cluster"
-          + " NAME=PEER_URL and --listen-peer-urls, on the same data directory; then add members."
+          + " NAME=PEER_URL and --listen-peer-urls, with the same --data-dir; then add members."
           + " On PostgreSQL, MySQL or MariaDB, start more servers with the same --endpoint"),
   /** Rowan's own: etcd sends its file directly and needs no space. */
   SNAPSHOT_NO_SPACE(

@@ -93,7 +93,7 @@ final class QuorumMachine implements RaftStateMachine {
     return stored;
   }
 
-  private static LogPosition position(Note note) {
+  static LogPosition position(Note note) {
     return new LogPosition(note.getApplied().getTerm(), note.getApplied().getIndex());
   }
 

@@ -12,6 +12,7 @@ import dev.rowan.history.PastRefusal;
 import dev.rowan.history.PastStore;
 import dev.rowan.index.KeyIndexView;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.StoppedStore;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,8 +52,10 @@ public final class Export {
     if (folder == null || Files.exists(file)) {
       throw alreadyThere(file, null);
     }
-    try (RevisionLog log = at == null ? from.openExisting() : from.openPast();
-        TempFile temp = TempFile.open(folder, 2 * log.size().bytesInUse())) {
+    try (StoppedStore store =
+            at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from);
+        TempFile temp = TempFile.open(folder, 2 * store.log().size().bytesInUse())) {
+      RevisionLog log = store.log();
       PastImage image = at == null ? null : PastImage.of(log, at);
       KeyIndexView view = image == null ? PastStore.index(log).view() : image.view();
       long cluster = log.head().clusterId();

@@ -9,6 +9,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.history.PastImage;
 import dev.rowan.history.PastRefusal;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.StoppedStore;
 import dev.rowan.snapshot.Progress;
 import dev.rowan.snapshot.Restore;
 import dev.rowan.snapshot.RestoreReport;
@@ -34,8 +35,10 @@ public final class Copy {
    */
   public static RestoreReport copy(
       Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws SnapshotException {
-    try (RevisionLog source = at == null ? from.openExisting() : from.openPast();
+    try (StoppedStore store =
+            at == null ? StoppedStore.open(from, from.spoolFolder()) : StoppedStore.openPast(from);
         RestoreTarget target = RestoreTarget.open(to)) {
+      RevisionLog source = store.log();
       Reading reading = new Reading(target, progress);
       if (at == null) {
         source.scan(Long.MAX_VALUE, reading);

@@ -27,8 +27,8 @@ public final class ExistingFile {
     if (!whole) {
       throw new LogException.Unavailable(
           file
-              + " is of a quorum's member, and may lack what the others know. Run etcdctl snapshot"
-              + " save at one that runs, or name an earlier moment with --at",
+              + " is of a quorum's member, and may lack what the member's log has. Put the"
+              + " member's folder raft next to it, or name an earlier moment with --at",
           new IllegalStateException("a member's note"));
     }
     return log;

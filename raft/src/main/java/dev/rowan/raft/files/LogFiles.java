@@ -80,7 +80,12 @@ public record LogFiles(Path folder) {
       throw damaged(file, content, "");
     }
     if (content.damage() == SegmentFile.Damage.TORN) {
-      checkTorn(file, content, applied);
+      long entries = checkTorn(file, content, applied);
+      LOG.atWarn()
+          .addKeyValue("file", file.path())
+          .addKeyValue("byte", content.bytes())
+          .addKeyValue("entries", entries)
+          .log("cut off the end of Raft's log, which a crash left unfinished");
     }
     if (content.entries() == 0) {
       Files.delete(file.path());
@@ -96,8 +101,10 @@ public record LogFiles(Path folder) {
   /**
    * A sector that a disk has lost looks like one that a power failure kept from being written. But
    * only the last write can be torn, and this member has applied none of its entries.
+   *
+   * @return the number of torn entries
    */
-  private static void checkTorn(SegmentFile file, SegmentFile.Content content, LogPosition applied)
+  static long checkTorn(SegmentFile file, SegmentFile.Content content, LogPosition applied)
       throws RaftException, IOException {
     long broken = file.first() + content.entries();
     long last = file.lastWholeAfter(content);
@@ -107,11 +114,7 @@ public record LogFiles(Path folder) {
     if (last - broken >= ENTRIES_PER_SYNC) {
       throw damaged(file, content, ", and %d entries follow".formatted(last - broken));
     }
-    LOG.atWarn()
-        .addKeyValue("file", file.path())
-        .addKeyValue("byte", content.bytes())
-        .addKeyValue("entries", Math.max(0, last - broken) + 1)
-        .log("cut off the end of Raft's log, which a crash left unfinished");
+    return Math.max(0, last - broken) + 1;
   }
 
   private static RaftException.DamagedLog damaged(

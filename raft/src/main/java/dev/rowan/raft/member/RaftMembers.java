@@ -3,6 +3,8 @@ package dev.rowan.raft.member;
 import dev.rowan.raft.Beginning;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.LeadershipListener;
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.LoggedProposals;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerTls;
@@ -14,8 +16,11 @@ import dev.rowan.raft.files.IdentityFile;
 import dev.rowan.raft.files.OwnFiles;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
+import dev.rowan.raft.files.StoppedLog;
+import dev.rowan.raft.ratis.EntryHeader;
 import dev.rowan.raft.transport.Discovery;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -82,6 +87,30 @@ public final class RaftMembers {
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return RaftFolder.identity(folder);
+  }
+
+  /**
+   * Reads the proposals after a position from the log of a member that doesn't run. The last ones
+   * may not be committed. Changes no file.
+   *
+   * @throws RaftException.DamagedLog if one of them may be missing
+   */
+  public static void replay(
+      Path folder, MemberIdentity identity, LogPosition applied, LoggedProposals proposals)
+      throws RaftException, IOException {
+    StoppedLog.read(
+        folder,
+        identity,
+        applied,
+        entry -> {
+          if (entry.hasStateMachineLogEntry()) {
+            ByteBuffer bytes = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+            if (EntryHeader.take(bytes).term() == entry.getTerm()) {
+              proposals.apply(
+                  new LogPosition(entry.getTerm(), entry.getIndex()), EntryHeader.rest(bytes));
+            }
+          }
+        });
   }
 
   /** Whether a folder has a member, without reading its file. The folder need not exist. */

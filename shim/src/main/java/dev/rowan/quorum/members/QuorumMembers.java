@@ -139,6 +139,12 @@ public final class QuorumMembers {
     return leadership;
   }
 
+  /** For how long this member has had no leader; zero while it has one. */
+  public Duration leaderless() {
+    LeaderTracker.Known known = leaders.known();
+    return Duration.ofNanos(known.somebody() ? 0 : System.nanoTime() - known.sinceNanos());
+  }
+
   /** This member's ids for response headers, with Raft's term. */
   public Identity identity(long clusterId) {
     return Identity.of(clusterId, options.memberId(), leaders::term);

@@ -1,0 +1,75 @@
+package dev.rowan.raft.files;
+
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.MemberIdentity;
+import dev.rowan.raft.RaftException;
+import dev.rowan.raft.RaftStateMachine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+
+/** Reads the log of a member that doesn't run. Changes no file. Used by one thread. */
+public final class StoppedLog {
+  private final LogPosition applied;
+  private final Visitor visitor;
+
+  /** The index of the entry that must come next. */
+  private long next;
+
+  /** Whether a snapshot has replaced the log's entries: then none of them counts. */
+  private boolean replaced;
+
+  /** Gets entries in their order. */
+  public interface Visitor {
+    void entry(LogEntryProto entry) throws IOException;
+  }
+
+  private StoppedLog(LogPosition applied, Visitor visitor) {
+    this.applied = applied;
+    this.visitor = visitor;
+    next = applied.index() + 1;
+  }
+
+  /**
+   * Visits all entries after a {@link RaftStateMachine}'s position, whether committed or not.
+   *
+   * @throws RaftException.DamagedLog if one of them may be missing
+   */
+  public static void read(
+      Path folder, MemberIdentity identity, LogPosition applied, Visitor visitor)
+      throws RaftException, IOException {
+    UUID group = Peers.group(identity.clusterId()).getUuid();
+    Path current = folder.resolve("log").resolve(group.toString()).resolve("current");
+    if (IdentityFile.beginning(folder).begun() && !VoteFile.in(current)) {
+      throw new RaftException.DamagedLog(current, "the log is missing");
+    }
+    StoppedLog log = new StoppedLog(applied, visitor);
+    for (SegmentFile file : new LogFiles(current).list()) {
+      if (!log.replaced && (file.open() || file.last() >= applied.index())) {
+        log.read(file);
+      }
+    }
+  }
+
+  private void read(SegmentFile file) throws RaftException, IOException {
+    if (file.first() > next) {
+      throw new RaftException.DamagedLog(
+          file.path(), "entries from %d on are missing before it".formatted(next));
+    }
+    SegmentFile.Content content = file.read((bytes, end) -> entry(LogEntryProto.parseFrom(bytes)));
+    if (file.open() && content.damage() == SegmentFile.Damage.TORN) {
+      long _ = LogFiles.checkTorn(file, content, applied);
+    } else if (content.damage() != null || file.first() + content.entries() <= file.last()) {
+      throw new RaftException.DamagedLog(file.path(), "it is damaged at byte " + content.bytes());
+    }
+  }
+
+  private void entry(LogEntryProto entry) throws IOException {
+    replaced |= entry.getIndex() == applied.index() && entry.getTerm() != applied.term();
+    if (!replaced && entry.getIndex() == next) {
+      next++;
+      visitor.entry(entry);
+    }
+  }
+}

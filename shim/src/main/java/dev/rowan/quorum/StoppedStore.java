@@ -1,0 +1,159 @@
+package dev.rowan.quorum;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.sqlite.MemberFile;
+import dev.rowan.proto.rowanpb.Note;
+import dev.rowan.quorum.members.Membership;
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.MemberIdentity;
+import dev.rowan.raft.RaftException;
+import dev.rowan.raft.member.RaftMembers;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store that a command reads. The file of a quorum's member may lack the last entries of its log.
+ * Then they are applied to a temporary copy of the file, and the member's own files stay as they
+ * are. All of the log counts, as with --force-new-cluster. Used by one thread.
+ */
+public final class StoppedStore implements AutoCloseable {
+  private final RevisionLog own;
+
+  /** Holds the copy; null while there is none. */
+  private @Nullable Path scratch;
+
+  private @Nullable MemberFile copy;
+  private @Nullable QuorumMachine machine;
+
+  private StoppedStore(RevisionLog own) {
+    this.own = own;
+  }
+
+  /** Opens a store to read an earlier moment, which needs no entries of a member's log. */
+  public static StoppedStore openPast(Endpoint endpoint) throws LogException {
+    return new StoppedStore(endpoint.openPast());
+  }
+
+  /**
+   * Opens a store with everything that its directory has.
+   *
+   * @param spool folder for the copy
+   */
+  public static StoppedStore open(Endpoint endpoint, Path spool) throws LogException {
+    if (!(endpoint instanceof Endpoint.Sqlite(Path file)) || !isMember(endpoint)) {
+      return new StoppedStore(endpoint.openExisting());
+    }
+    MemberFile member = MemberFile.openExisting(file);
+    StoppedStore store = new StoppedStore(member.log());
+    try {
+      MemberIdentity identity = RaftMembers.identity(folder(file));
+      if (identity != null && identity.clusterId() == member.head().clusterId()) {
+        store.catchUp(member, folder(file), identity, spool);
+        return store;
+      }
+    } catch (LogException | RaftException | IOException | RuntimeException e) {
+      store.close();
+      throw new LogException.Unavailable(
+          "applying the member's log to a copy of %s: %s".formatted(file, e.getMessage()), e);
+    }
+    // The folder belongs to another file in the same directory.
+    store.close();
+    return new StoppedStore(endpoint.openExisting());
+  }
+
+  /** Whether an endpoint is a file in the directory of a quorum's member. */
+  public static boolean isMember(Endpoint endpoint) {
+    return endpoint instanceof Endpoint.Sqlite(Path file) && MemberFolder.hasMember(folder(file));
+  }
+
+  private static Path folder(Path file) {
+    return file.toAbsolutePath().resolveSibling(QuorumConfig.FOLDER);
+  }
+
+  private void catchUp(MemberFile member, Path folder, MemberIdentity identity, Path spool)
+      throws LogException, RaftException, IOException {
+    LogPosition applied = position(member.note());
+    Path received = RaftMembers.received(folder).orElse(null);
+    if (received != null) {
+      Path to = Files.copy(received, scratch(spool).resolve("received.db"));
+      LogPosition later = position(MemberFile.noteOf(to));
+      if (later.index() > applied.index()) {
+        applied = later;
+        machine = open(to);
+      }
+    }
+    RaftMembers.replay(
+        folder,
+        identity,
+        applied,
+        (position, proposal) -> {
+          QuorumMachine applying = machine(member, spool);
+          applying.apply(position, proposal);
+          applying.store();
+        });
+  }
+
+  private static LogPosition position(ByteString stored) throws IOException {
+    Note note = Note.parseFrom(stored);
+    return note.hasApplied() ? QuorumMachine.position(note) : LogPosition.NONE;
+  }
+
+  /** Makes the copy when the first entry needs it. */
+  private QuorumMachine machine(MemberFile member, Path spool) throws IOException {
+    if (machine == null) {
+      try {
+        Path to = scratch(spool).resolve("copy.db");
+        member.copyTo(to);
+        machine = open(to);
+      } catch (LogException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+    return machine;
+  }
+
+  private QuorumMachine open(Path file) throws LogException, IOException {
+    copy = MemberFile.open(file, own.head().clusterId());
+    QuorumMachine opened = new QuorumMachine(copy, new Membership(List.of()));
+    LogPosition _ = opened.applied();
+    return opened;
+  }
+
+  private Path scratch(Path spool) throws IOException {
+    if (scratch == null) {
+      scratch = Files.createTempDirectory(spool, "rowan-member-");
+    }
+    return scratch;
+  }
+
+  /** The log, for reading. It is closed with this object. */
+  public RevisionLog log() {
+    return copy == null ? own : copy.log();
+  }
+
+  @Override
+  public void close() {
+    own.close();
+    if (copy != null) {
+      copy.close();
+    }
+    if (scratch != null) {
+      try (Stream<Path> files = Files.list(scratch)) {
+        for (Path file : files.toList()) {
+          Files.delete(file);
+        }
+        Files.delete(scratch);
+      } catch (IOException e) {
+        throw new UncheckedIOException("deleting " + scratch, e);
+      }
+    }
+  }
+}
