@@ -13,9 +13,11 @@ import dev.rowan.grpc.CallTracers;
 import dev.rowan.grpc.LocalChannel;
 import dev.rowan.harness.Ports;
 import dev.rowan.metrics.Metrics;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.quorum.Quorum;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -54,6 +57,7 @@ class QuorumStoreTest {
 
   @TempDir Path folder;
   private final List<Integer> ports = new ArrayList<>();
+  private final Map<Integer, String> moved = new ConcurrentHashMap<>();
   private final List<Member> members = new ArrayList<>();
 
   private record Member(QuorumLog log, Instance instance, LocalChannel local) {
@@ -124,7 +128,7 @@ class QuorumStoreTest {
         List.of(
             "--name=m" + id,
             "--data-dir=" + folder.resolve("member" + id),
-            "--listen-peer-urls=" + url(id),
+            "--listen-peer-urls=" + moved.getOrDefault(id, url(id)),
             "--initial-advertise-peer-urls=" + url(id),
             "--initial-cluster=" + cluster,
             "--election-timeout=10000",
@@ -247,6 +251,27 @@ class QuorumStoreTest {
 
     assertThat(members.getFirst().version("k")).isEqualTo(writes * 4L * members.size());
     sameEverywhere();
+  }
+
+  @Test
+  void aMovedMemberServesAndAnnouncesItsUrlsItself() throws Exception {
+    String socket = "unix://" + folder.resolve("peer.sock");
+    members.get(2).close();
+    moved.put(3, socket);
+    members.set(2, open(3));
+    long id = members.get(2).log().memberId();
+
+    var _ =
+        ClusterGrpc.newBlockingStub(members.get(2).local().channel())
+            .memberUpdate(
+                MemberUpdateRequest.newBuilder()
+                    .setID(id)
+                    .addPeerURLs("http://127.0.0.1:" + Ports.free())
+                    .addPeerURLs(socket)
+                    .build());
+    members.get(2).put("k", "moved");
+
+    assertThat(members.get(0).get("k")).containsExactly("moved");
   }
 
   @Test

@@ -4,7 +4,7 @@ package dev.rowan.raft;
  * A member of the cluster.
  *
  * @param id not 0; never used again for another member
- * @param address at which the others reach the member, host:port
+ * @param address the place of a {@link PeerAddress} at which the others reach the member
  */
 public record Peer(long id, String address, Role role) {
 

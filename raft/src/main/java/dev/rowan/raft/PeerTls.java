@@ -8,14 +8,20 @@ import io.netty.handler.ssl.SslContext;
  */
 public interface PeerTls {
 
-  /**
-   * For incoming connections. Requires a certificate and checks it. The engine's peer host is the
-   * caller's address.
-   */
+  /** For incoming connections. The engine's peer host is the caller's address. */
   SslContext server();
 
-  /** For outgoing connections. The other certificate must name the host of the address. */
+  /**
+   * For outgoing connections. The other certificate must name the host of the address.
+   *
+   * @throws IllegalStateException if this member has no usable certificate
+   */
   SslContext client();
+
+  /** False if {@link #server} admits anyone, although {@link #client} checks certificates. */
+  default boolean checksCallers() {
+    return true;
+  }
 
   /** Reports a member's address. A certificate for its host may then be taken for a member's. */
   default void expect(String address) {}

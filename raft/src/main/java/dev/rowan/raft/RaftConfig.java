@@ -1,6 +1,7 @@
 package dev.rowan.raft;
 
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,21 +12,30 @@ import org.jspecify.annotations.Nullable;
  *
  * @param memberId not 0; one of {@code peers} if these are given
  * @param folder of the log; made if it is missing
- * @param listen address for the other members
+ * @param listeners for the other members; at least one
  * @param peers the first members of a new cluster, the same on all of them; empty for a member that
  *     joins. Ignored once the folder has a log
- * @param tls null for plain TCP
+ * @param tls null if this member has no certificate
  */
 public record RaftConfig(
     long clusterId,
     long memberId,
     Path folder,
-    InetSocketAddress listen,
+    List<Listener> listeners,
     List<Peer> peers,
     Start start,
     Timing timing,
     Limits limits,
-    @Nullable PeerTls tls) {
+    @Nullable PeerTls tls,
+    PeerDirectory directory) {
+
+  /**
+   * A socket on which the member listens.
+   *
+   * @param address a resolved InetSocketAddress, or a UnixDomainSocketAddress
+   * @param secure whether it accepts TLS, and nothing else
+   */
+  public record Listener(SocketAddress address, boolean secure) {}
 
   /** How to use the folder. */
   public enum Start {
@@ -42,6 +52,10 @@ public record RaftConfig(
 
   public RaftConfig {
     peers = List.copyOf(peers);
+    listeners = List.copyOf(listeners);
+    if (listeners.isEmpty() || (tls == null && listeners.stream().anyMatch(Listener::secure))) {
+      throw new IllegalArgumentException("a member needs a listener, and a certificate for TLS");
+    }
     if (memberId == 0) {
       throw new IllegalArgumentException("0 is no member's id");
     }
@@ -51,6 +65,34 @@ public record RaftConfig(
     if (start == Start.JOIN && !peers.isEmpty()) {
       throw new IllegalArgumentException("a member that joins gets the peers from its leader");
     }
+  }
+
+  /** Of a quorum whose members have one address each, and all use TLS if {@code tls} is set. */
+  public RaftConfig(
+      long clusterId,
+      long memberId,
+      Path folder,
+      InetSocketAddress listen,
+      List<Peer> peers,
+      Start start,
+      Timing timing,
+      Limits limits,
+      @Nullable PeerTls tls) {
+    this(
+        clusterId,
+        memberId,
+        folder,
+        List.of(new Listener(listen, tls != null)),
+        peers,
+        start,
+        timing,
+        limits,
+        tls,
+        new PeerDirectory(List.of()));
+  }
+
+  public boolean listensSecurely() {
+    return listeners.stream().anyMatch(Listener::secure);
   }
 
   /**

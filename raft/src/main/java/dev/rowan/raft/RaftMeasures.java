@@ -52,6 +52,8 @@ public final class RaftMeasures {
   public static final class OfPeer {
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder bytesReceived = new LongAdder();
+    private final LongAdder sendFailures = new LongAdder();
+    private final LongAdder receiveFailures = new LongAdder();
     private final LongAdder statesSent = new LongAdder();
     private final LongAdder statesNotSent = new LongAdder();
     private final LongAdder statesReceived = new LongAdder();
@@ -67,6 +69,14 @@ public final class RaftMeasures {
 
     public void received(int bytes) {
       bytesReceived.add(bytes);
+    }
+
+    public void sendFailed() {
+      sendFailures.increment();
+    }
+
+    public void receiveFailed() {
+      receiveFailures.increment();
     }
 
     public void connected(boolean now) {
@@ -94,6 +104,16 @@ public final class RaftMeasures {
     /** Bytes of frames received, without TLS. */
     public long bytesReceived() {
       return bytesReceived.sum();
+    }
+
+    /** Calls that could not be sent, or got no reply in time. */
+    public long sendFailures() {
+      return sendFailures.sum();
+    }
+
+    /** Calls of the member that could not be read. */
+    public long receiveFailures() {
+      return receiveFailures.sum();
     }
 
     /** Snapshots sent whole. */

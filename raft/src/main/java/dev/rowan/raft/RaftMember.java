@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  */
 public interface RaftMember extends AutoCloseable {
 
-  /** The address on which this member listens. */
+  /** The first TCP address on which this member listens. It must have one. */
   InetSocketAddress address();
 
   /**

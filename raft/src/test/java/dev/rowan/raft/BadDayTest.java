@@ -148,7 +148,7 @@ class BadDayTest {
         Cluster others = new Cluster(folder.resolve("others"));
         PlayedMember leader = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
       List<Peer> peers = cluster.config(1, RaftConfig.Start.NEW).peers();
-      others.name(3, cluster.config(3, RaftConfig.Start.NEW).listen());
+      others.name(3, cluster.listen(3));
       others.open(3, RaftConfig.Start.NEW);
       others.write("without it");
       var _ = leader.append(1, -1, Peers.entry(new LogPosition(1, 0), peers));

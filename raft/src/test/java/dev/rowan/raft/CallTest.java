@@ -205,9 +205,11 @@ class CallTest {
   @Test
   void aCutLeavesWhatWasSentUnknownAndWhatComesAfterItUnsent() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
+    InetSocketAddress first = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
+        TcpProxy back = new TcpProxy(first);
         Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, Ports.freeAddress());
+      cluster.name(1, first, back.address());
       cluster.name(2, listen, way.address());
       cluster.name(3, Ports.freeAddress());
       for (long id = 1; id <= 3; id++) {

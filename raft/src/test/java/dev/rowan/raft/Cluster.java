@@ -50,6 +50,8 @@ public final class Cluster implements AutoCloseable {
   private final @Nullable PeerTls tls;
   private final List<Peer> first = new ArrayList<>();
   private final Map<Long, InetSocketAddress> listens = new TreeMap<>();
+  private final Map<Long, List<RaftConfig.Listener>> listeners = new TreeMap<>();
+  private final PeerDirectory directory = new PeerDirectory(List.of());
   private final Map<Long, RaftMember> members = new TreeMap<>();
   private final Map<Long, Ledger> ledgers = new TreeMap<>();
   private final Map<Long, Asked> asked = new ConcurrentHashMap<>();
@@ -113,6 +115,10 @@ public final class Cluster implements AutoCloseable {
     first.add(new Peer(id, text(reached), Peer.Role.VOTER));
   }
 
+  public void name(long id, String place) {
+    first.add(new Peer(id, place, Peer.Role.VOTER));
+  }
+
   public static String text(InetSocketAddress address) {
     return address.getAddress().getHostAddress() + ":" + address.getPort();
   }
@@ -121,10 +127,25 @@ public final class Cluster implements AutoCloseable {
     return folder.resolve("m" + id);
   }
 
+  public InetSocketAddress listen(long id) {
+    return listens.computeIfAbsent(id, unknown -> Ports.freeAddress());
+  }
+
+  /** Sets where a member listens from its next start on. */
+  public void listen(long id, RaftConfig.Listener... all) {
+    listeners.put(id, List.of(all));
+  }
+
+  /** Shared by all members. */
+  public PeerDirectory directory() {
+    return directory;
+  }
+
   public RaftConfig config(long id, RaftConfig.Start start) {
-    InetSocketAddress listen = listens.computeIfAbsent(id, unknown -> Ports.freeAddress());
+    List<RaftConfig.Listener> own =
+        listeners.getOrDefault(id, List.of(new RaftConfig.Listener(listen(id), tls != null)));
     List<Peer> peers = start == RaftConfig.Start.JOIN ? List.of() : first;
-    return new RaftConfig(ID, id, folder(id), listen, peers, start, timing, limits, tls);
+    return new RaftConfig(ID, id, folder(id), own, peers, start, timing, limits, tls, directory);
   }
 
   public RaftMember open(long id, RaftConfig.Start start) throws Exception {

@@ -20,11 +20,13 @@ class FirstElectionTest {
   @Test
   void aMajorityThatRunsElectsWithoutWaitingForATimeout() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
+    InetSocketAddress second = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
+        TcpProxy back = new TcpProxy(second);
         Cluster cluster = new Cluster(folder).timing(LONG_ELECTIONS)) {
       way.cut(2);
       cluster.name(1, listen, way.address());
-      cluster.name(2, Ports.freeAddress());
+      cluster.name(2, second, back.address());
       cluster.name(3, Ports.freeAddress());
 
       cluster.open(1, RaftConfig.Start.NEW);

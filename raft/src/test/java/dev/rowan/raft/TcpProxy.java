@@ -17,11 +17,15 @@ import java.util.function.IntConsumer;
 
 /**
  * A way to a member that can be cut, for some of the others or for all, and joined again. It may be
- * slow.
+ * slow. It passes no connection that calls back, because that would get around a cut.
  */
 public final class TcpProxy implements AutoCloseable {
   /** In a greeting: behind length, kind, call, magic, cluster. Who only asks has none. */
   private static final int CALLER_AT = 4 + 1 + 3 * 8;
+
+  private static final int KIND_AT = 4;
+
+  private static final byte CALL_BACK = 19;
 
   private static final int PIECE_BYTES = 1 << 16;
 
@@ -106,7 +110,7 @@ public final class TcpProxy implements AutoCloseable {
       byte[] hello = frame(new DataInputStream(from.getInputStream()));
       long caller = hello.length > CALLER_AT ? ByteBuffer.wrap(hello).getLong(CALLER_AT) : 0;
       open.put(from, caller);
-      if (!blocked.contains(caller)) {
+      if (!blocked.contains(caller) && hello[KIND_AT] != CALL_BACK) {
         to.getOutputStream().write(hello);
         Thread back = Thread.ofVirtual().start(() -> pump(to, from, bytes -> {}));
         pump(from, to, this::travel);

@@ -19,6 +19,9 @@ public final class PeerUrls {
 
   private static final Pattern UNIX = Pattern.compile("(?i)unixs?:[^\\p{Cntrl}]*");
 
+  /** Captures a socket's path: everything after the scheme and two slashes, if it has them. */
+  private static final Pattern SOCKET = Pattern.compile("(?i)unixs?:(?://)?+([^\\p{Cntrl}]+)");
+
   private PeerUrls() {}
 
   /** Whether a member may have these URLs: at least one, each http, https, unix or unixs. */
@@ -42,9 +45,13 @@ public final class PeerUrls {
     return stripped.substring(0, scheme).toLowerCase(Locale.ROOT) + stripped.substring(scheme);
   }
 
-  /** The host:port of a URL, or null if it has none (CL-5). */
+  /** The host:port or unix://path of a URL, or null if it has neither (CL-5). */
   public static @Nullable String address(String url) {
-    Matcher matcher = ADDRESS.matcher(url);
+    Matcher socket = SOCKET.matcher(url.strip());
+    if (socket.matches()) {
+      return "unix://" + socket.group(1);
+    }
+    Matcher matcher = ADDRESS.matcher(url.strip());
     return matcher.matches() ? matcher.group(1) : null;
   }
 }

@@ -115,7 +115,7 @@ public enum Flag {
       QUORUM,
       LISTEN_PEER,
       "http://127.0.0.1:2380",
-      "URL on which this member listens for the others.",
+      "URLs on which this member listens for the others.",
       "http://localhost:2380"),
   FORCE_NEW_CLUSTER(
       QUORUM, BOOL, "false", "Continue as the only member after the others are lost for good."),

@@ -15,7 +15,7 @@ enum FlagType {
       "name=URL,...",
       "a list like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a port"),
   PEER_URLS("URL,...", "a list of URLs like http://10.0.0.1:2380, separated by commas"),
-  LISTEN_PEER("URL", "one URL like http://10.0.0.1:2380 or http://0.0.0.0:2380"),
+  LISTEN_PEER("URL,...", "a list of URLs like http://0.0.0.0:2380, separated by commas"),
   CLUSTER_STATE("new|existing", "new or existing"),
   TLS_VERSION("version", "TLS1.2 or TLS1.3"),
   SUITES("suite,...", "a list of cipher suites by their Go names, separated by commas"),

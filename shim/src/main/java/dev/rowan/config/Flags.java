@@ -76,7 +76,7 @@ public final class Flags {
     if (given.containsKey(Flag.HELP.key()) || given.containsKey(Flag.VERSION.key())) {
       return new Flags(given, notes, env);
     }
-    environment(env, notes).forEach(given::putIfAbsent);
+    environment(AddedMembers.unquoted(env), notes).forEach(given::putIfAbsent);
     FlagValue file = given.get(Flag.CONFIG_FILE.key());
     if (file != null) {
       notes.clear();

@@ -29,17 +29,18 @@ final class PeerTlsOptions {
   /**
    * Reads the flags.
    *
-   * @param listen TLS is used if this is an https URL
+   * @param listen those with https or unixs need a certificate
    * @param named this member's URLs for the others, which a self-signed certificate names
    * @param directory the data directory, where a self-signed certificate is kept
-   * @return null for plain TCP
+   * @return null if this member has no certificate
    */
   static @Nullable PeerTlsConfig read(
-      Flags flags, PeerUrl listen, List<PeerUrl> named, Path directory) throws UsageException {
+      Flags flags, List<PeerUrl> listen, List<PeerUrl> named, Path directory)
+      throws UsageException {
     return new PeerTlsOptions(flags).config(listen, named, directory);
   }
 
-  private @Nullable PeerTlsConfig config(PeerUrl listen, List<PeerUrl> named, Path directory)
+  private @Nullable PeerTlsConfig config(List<PeerUrl> listen, List<PeerUrl> named, Path directory)
       throws UsageException {
     TlsOptions.checkPair(flags, Flag.PEER_CERT_FILE, Flag.PEER_KEY_FILE);
     TlsOptions.checkPair(flags, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
@@ -49,21 +50,45 @@ final class PeerTlsOptions {
     }
     boolean given = flags.has(Flag.PEER_CERT_FILE);
     boolean made = flags.get(Flag.PEER_AUTO_TLS).bool() && !given;
-    if (!listen.secure()) {
-      notePlain(listen);
-      return null;
+    PeerUrl secure = listen.stream().filter(PeerUrl::secure).findFirst().orElse(null);
+    if (secure == null) {
+      notePlain(listen.getFirst());
+      return forDialling(given, made, named, directory);
     }
     if (!given && !made) {
       throw new UsageException(
           "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for "
-              + listen
+              + secure
               + ", or --peer-auto-tls");
     }
     if (given && flags.get(Flag.PEER_AUTO_TLS).bool()) {
       flags.note(
           "this flag has no effect: a certificate file is set", flags.get(Flag.PEER_AUTO_TLS));
     }
-    return made ? selfSigned(listen, named, directory) : ofFiles();
+    if (!made) {
+      noteUnchecked();
+      return ofFiles();
+    }
+    checkSelfSigned();
+    noteSelfSigned();
+    return selfSigned(Stream.concat(listen.stream(), named.stream()).toList(), directory);
+  }
+
+  /** A member that listens without TLS needs its certificate for members that use TLS. */
+  private @Nullable PeerTlsConfig forDialling(
+      boolean given, boolean made, List<PeerUrl> named, Path directory) {
+    try {
+      if (made) {
+        checkSelfSigned();
+        return selfSigned(named, directory);
+      }
+      return given ? ofFiles() : null;
+    } catch (UsageException e) {
+      flags.note(
+          "this member cannot reach members with TLS: " + e.getMessage(),
+          flags.get(made ? Flag.PEER_AUTO_TLS : Flag.PEER_CERT_FILE));
+      return null;
+    }
   }
 
   private PeerTlsConfig.Callers callers() throws UsageException {
@@ -74,19 +99,24 @@ final class PeerTlsOptions {
     return skipped.bool() ? PeerTlsConfig.Callers.ANY : PeerTlsConfig.Callers.ADDRESS;
   }
 
-  private PeerTlsConfig ofFiles() throws UsageException {
-    boolean required =
-        flags.get(Flag.PEER_CLIENT_CERT_AUTH).bool() || flags.has(Flag.PEER_TRUSTED_CA_FILE);
-    if (!required) {
+  private boolean required() throws UsageException {
+    return flags.get(Flag.PEER_CLIENT_CERT_AUTH).bool() || flags.has(Flag.PEER_TRUSTED_CA_FILE);
+  }
+
+  private void noteUnchecked() throws UsageException {
+    if (!required()) {
       flags.note(
           "without --peer-client-cert-auth or --peer-trusted-ca-file, anyone who reaches "
               + Flag.LISTEN_PEER_URLS.dashed()
               + " is accepted as a member",
           flags.get(Flag.PEER_CERT_FILE));
     }
+  }
+
+  private PeerTlsConfig ofFiles() throws UsageException {
     TlsConfig.Clients members =
         new TlsConfig.Clients(
-            required,
+            required(),
             flags.get(Flag.PEER_TRUSTED_CA_FILE).pathOrNull(),
             flags.get(Flag.PEER_CRL_FILE).pathOrNull(),
             flags.get(Flag.PEER_CERT_ALLOWED_HOSTNAME).names());
@@ -102,22 +132,27 @@ final class PeerTlsOptions {
         other ? flags.get(Flag.PEER_CLIENT_KEY_FILE).path() : key);
   }
 
-  private PeerTlsConfig selfSigned(PeerUrl listen, List<PeerUrl> named, Path directory)
-      throws UsageException {
+  private void checkSelfSigned() throws UsageException {
     for (Flag check : CHECKS) {
       if (!flags.changesNothing(check)) {
         throw flags.contradiction(Flag.PEER_AUTO_TLS, check, " cannot be used together");
       }
     }
+  }
+
+  private void noteSelfSigned() {
     flags.note(
         "self-signed certificates identify nobody: anyone who reaches "
             + Flag.LISTEN_PEER_URLS.dashed()
             + " is accepted as a member",
         flags.get(Flag.PEER_AUTO_TLS));
+  }
+
+  private PeerTlsConfig selfSigned(List<PeerUrl> named, Path directory) throws UsageException {
     Path certificates = directory.resolve("fixtures").resolve("peer");
     Path cert = certificates.resolve("cert.pem");
     Path key = certificates.resolve("key.pem");
-    Stream<String> hosts = Stream.concat(Stream.of(listen), named.stream()).map(PeerUrl::host);
+    Stream<String> hosts = named.stream().map(PeerUrl::host);
     return config(
         cert,
         key,
@@ -151,7 +186,8 @@ final class PeerTlsOptions {
     for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_CLIENT_CERT_AUTH, Flag.PEER_AUTO_TLS)) {
       if (!flags.changesNothing(flag)) {
         flags.note(
-            "this flag has no effect for " + listen + ": TLS needs https://", flags.get(flag));
+            "this flag has no effect for " + listen + ", only for members with https://",
+            flags.get(flag));
       }
     }
   }

@@ -157,7 +157,7 @@ final class QuorumOptions {
           " cannot be used together: members of a quorum always wait for the disk");
     }
     Start start = start();
-    PeerUrl listen = listen(addresses);
+    List<PeerUrl> listen = listen(addresses);
     List<Member> members =
         MemberFolder.hasMember(folder(sqlite)) ? laterMembers(listen) : firstMembers(start, listen);
     Member self = self(members);
@@ -176,13 +176,13 @@ final class QuorumOptions {
   }
 
   /** The members at the first start, when the flags must agree. */
-  private List<Member> firstMembers(Start start, PeerUrl listen) throws UsageException {
-    List<Member> members = members();
+  private List<Member> firstMembers(Start start, List<PeerUrl> listen) throws UsageException {
+    List<Member> members = start == Start.JOIN ? addedMembers() : members();
     Member self = self(members);
     if (start == Start.NEW) {
       checkAdvertised(self);
     }
-    checkSchemes(members, listen);
+    checkSchemes(self, listen);
     return members;
   }
 
@@ -190,7 +190,7 @@ final class QuorumOptions {
    * The members at a later start, when the data directory has the true ones. Without flags that
    * agree, this member stands alone in the list.
    */
-  private List<Member> laterMembers(PeerUrl listen) throws UsageException {
+  private List<Member> laterMembers(List<PeerUrl> listen) throws UsageException {
     try {
       if (!cluster.isEmpty()) {
         return firstMembers(Start.NEW, listen);
@@ -199,7 +199,7 @@ final class QuorumOptions {
       flags.note("this flag is ignored, because the member has data: " + e.getMessage(), cluster);
     }
     // No member has the id 0.
-    return List.of(new Member(0, flags.get(Flag.NAME).text(), List.of(listen)));
+    return List.of(new Member(0, flags.get(Flag.NAME).text(), listen));
   }
 
   private Start start() throws UsageException {
@@ -223,6 +223,21 @@ final class QuorumOptions {
       urls.computeIfAbsent(member.substring(0, equals), name -> new ArrayList<>())
           .add(url(cluster, member.substring(equals + 1)));
     }
+    return members(urls);
+  }
+
+  /** The members as {@code etcdctl member add} prints them. */
+  private List<Member> addedMembers() throws UsageException {
+    String name = flags.get(Flag.NAME).text();
+    FlagValue advertised = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
+    Map<String, List<PeerUrl>> urls =
+        AddedMembers.urls(cluster.text(), name, advertised == null ? "" : advertised.text());
+    // The strict reading says what is wrong.
+    boolean strict = !urls.containsKey(name) && !urls.containsKey("");
+    return strict ? members() : members(urls);
+  }
+
+  private List<Member> members(Map<String, List<PeerUrl>> urls) throws UsageException {
     String token = flags.get(Flag.INITIAL_CLUSTER_TOKEN).text();
     List<Member> members = new ArrayList<>();
     urls.forEach((name, own) -> {
@@ -239,15 +254,9 @@ final class QuorumOptions {
     Set<String> addresses = new HashSet<>();
     for (Member member : members) {
       for (PeerUrl url : member.peerUrls()) {
-        if (!addresses.add(url.address())) {
+        if (!addresses.add(url.toString())) {
           throw cluster.error(": initial cluster " + text(members) + " has duplicate url");
         }
-      }
-      if (member.peerUrls().size() > 1) {
-        flags.note(
-            "member %s has several peer URLs; Rowan uses %s"
-                .formatted(member.name(), member.peerUrls().getFirst()),
-            cluster);
       }
     }
   }
@@ -295,43 +304,50 @@ final class QuorumOptions {
     }
   }
 
-  private PeerUrl listen(Addresses addresses) throws UsageException {
+  private List<PeerUrl> listen(Addresses addresses) throws UsageException {
     FlagValue given = flags.get(Flag.LISTEN_PEER_URLS);
-    PeerUrl listen;
+    List<PeerUrl> listen;
     try {
-      listen = PeerUrl.parse(given.text());
+      listen = given.names().stream().map(PeerUrl::parse).distinct().toList();
     } catch (IllegalArgumentException e) {
       throw given.malformed();
     }
-    for (URI client : addresses.listen()) {
-      if (listen.port() != 0
-          && new HostPort(listen.host(), listen.port()).equals(HostPort.find(client))) {
-        throw flags.contradiction(
-            Flag.LISTEN_PEER_URLS,
-            Flag.LISTEN_CLIENT_URLS,
-            " must differ: both have " + listen.address());
+    if (listen.isEmpty()) {
+      throw given.malformed();
+    }
+    for (PeerUrl url : listen) {
+      for (URI client : addresses.listen()) {
+        if (url.port() > 0 && new HostPort(url.host(), url.port()).equals(HostPort.find(client))) {
+          throw flags.contradiction(
+              Flag.LISTEN_PEER_URLS,
+              Flag.LISTEN_CLIENT_URLS,
+              " must differ: both have " + url.address());
+        }
       }
     }
     return listen;
   }
 
-  /** Either all members use TLS or none. */
-  private void checkSchemes(List<Member> members, PeerUrl listen) throws UsageException {
-    for (Member member : members) {
-      PeerUrl dialled = member.peerUrls().getFirst();
-      if (dialled.secure() != listen.secure()) {
-        throw cluster.error(
-            " has %s=%s but %s has %s: use https:// for all members or for none"
-                .formatted(
-                    member.name(), dialled, flags.get(Flag.LISTEN_PEER_URLS).label(), listen));
+  /** Refuses a member that nobody could dial, with TLS or without. */
+  private void checkSchemes(Member self, List<PeerUrl> listen) throws UsageException {
+    for (PeerUrl dialled : self.peerUrls()) {
+      if (listen.stream().anyMatch(url -> url.secure() == dialled.secure())) {
+        return;
       }
     }
+    throw cluster.error(
+        " has %s=%s but %s has %s: use TLS for both or for neither"
+            .formatted(
+                self.name(),
+                self.peerUrls().getFirst(),
+                flags.get(Flag.LISTEN_PEER_URLS).label(),
+                listen.getFirst()));
   }
 
   private static PeerUrl url(FlagValue given, String text) throws UsageException {
     try {
       PeerUrl url = PeerUrl.parse(text);
-      if (url.port() > 0) {
+      if (url.port() != 0) {
         return url;
       }
     } catch (IllegalArgumentException e) {

@@ -1,29 +1,11 @@
 package dev.rowan.grpc;
 
 import dev.rowan.etcd.StartException;
+import dev.rowan.raft.SocketFiles;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.SocketException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Creates and removes the files of unix sockets. */
+/** Creates and removes the files of the clients' unix sockets. */
 final class UnixSocket {
-  private static final Logger LOG = LoggerFactory.getLogger(UnixSocket.class);
-
-  /** S_IFMT and S_IFSOCK of stat(2). */
-  private static final int FILE_TYPE = 0xF000;
-
-  private static final int SOCKET = 0xC000;
-
   private UnixSocket() {}
 
   /**
@@ -32,49 +14,17 @@ final class UnixSocket {
    * @throws StartException if another process listens there, or if the file is not a socket
    */
   static void makeWay(ListenAddress address) throws StartException {
-    Path path = address.path();
     try {
-      if (!isSocket(path)) {
-        throw address.cannotListen(new IOException("the file is there and is no socket"));
-      }
-      if (isListenedOn(path)) {
-        throw address.cannotListen(new IOException("another process listens there"));
-      }
-      Files.delete(path);
-    } catch (NoSuchFileException e) {
-      LOG.atTrace().addKeyValue("socket", path).log("nothing is in the way");
+      SocketFiles.makeWay(address.path());
     } catch (IOException e) {
       throw address.cannotListen(e);
-    }
-  }
-
-  /** Java's own attributes don't tell a socket from a pipe or a device. */
-  private static boolean isSocket(Path path) throws IOException {
-    int mode = (Integer) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
-    return (mode & FILE_TYPE) == SOCKET;
-  }
-
-  /**
-   * Only a refused connection shows that the process is gone.
-   *
-   * @throws IOException for a socket of another user or type, or one whose queue is full
-   */
-  private static boolean isListenedOn(Path path) throws IOException {
-    try (var probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      probe.configureBlocking(false);
-      probe.connect(UnixDomainSocketAddress.of(path));
-      return true;
-    } catch (ConnectException refused) {
-      return false;
-    } catch (SocketException e) {
-      throw new IOException("another process may use the socket: " + e.getMessage());
     }
   }
 
   /** Restricts the socket to its owner. */
   static void restrict(ListenAddress address) throws StartException {
     try {
-      Files.setPosixFilePermissions(address.path(), PosixFilePermissions.fromString("rw-------"));
+      SocketFiles.restrict(address.path());
     } catch (IOException e) {
       throw address.cannotListen(e);
     }
@@ -82,18 +32,6 @@ final class UnixSocket {
 
   /** Removes a closed socket, unless another process has taken its name meanwhile. */
   static void remove(ListenAddress address) {
-    Path path = address.path();
-    try {
-      if (isSocket(path) && !isListenedOn(path)) {
-        Files.delete(path);
-      }
-    } catch (NoSuchFileException e) {
-      LOG.atTrace().addKeyValue("socket", path).log("the socket is gone already");
-    } catch (IOException e) {
-      LOG.atWarn()
-          .addKeyValue("socket", address.path())
-          .addKeyValue("error", String.valueOf(e.getMessage()))
-          .log("the socket cannot be removed");
-    }
+    SocketFiles.remove(address.path());
   }
 }

@@ -1,17 +1,16 @@
 package dev.rowan.quorum;
 
-import dev.rowan.cluster.PeerUrls;
 import dev.rowan.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.raft.MemberIdentity;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +38,22 @@ public final class Bootstrap {
     /**
      * Asks once.
      *
-     * @param address host:port
      * @return null if there is no answer
      * @throws StartException if the process must stop
      */
-    @Nullable Answer ask(String address) throws StartException, InterruptedException;
+    @Nullable Answer ask(PeerAddress address) throws StartException, InterruptedException;
+
+    /** Asks at one address after the other, and returns the first answer. */
+    default @Nullable Answer askAny(List<PeerAddress> addresses)
+        throws StartException, InterruptedException {
+      for (PeerAddress address : addresses) {
+        Answer answer = ask(address);
+        if (answer != null) {
+          return answer;
+        }
+      }
+      return null;
+    }
 
     /**
      * Waits a moment before all members are asked again.
@@ -97,10 +107,8 @@ public final class Bootstrap {
               .formatted(raft.memberId()));
     }
     for (dev.rowan.proto.rowanpb.Member member : stored.getMembersList()) {
-      for (String url : member.getPeerUrlsList()) {
-        String address = PeerUrls.address(url);
-        boolean other = member.getId() != raft.memberId() && address != null;
-        Answer answer = other ? asking.ask(String.valueOf(address)) : null;
+      for (PeerUrl url : PeerUrl.listed(member.getPeerUrlsList())) {
+        Answer answer = member.getId() != raft.memberId() ? asking.ask(url.dialled()) : null;
         if (answer != null && answer.clusterId() == raft.clusterId()) {
           throw new StartException(
               "--force-new-cluster: member %s (%x) of the cluster still runs at %s; stop it if it is"
@@ -150,7 +158,7 @@ public final class Bootstrap {
     StartException refusal = null;
     do {
       for (Member other : config.others()) {
-        Answer answer = asking.ask(other.address());
+        Answer answer = asking.askAny(other.addresses());
         if (answer != null) {
           refusal = disagreement(answer);
           if (refusal == null) {
@@ -167,6 +175,17 @@ public final class Bootstrap {
   }
 
   private @Nullable StartException disagreement(Answer answer) {
+    // Members without a name, or with the same one, are one member in the flag.
+    Set<PeerUrl> given = new HashSet<>();
+    config.members().forEach(member -> given.addAll(member.peerUrls()));
+    Set<PeerUrl> known = new HashSet<>();
+    answer
+        .members()
+        .getMembersList()
+        .forEach(member -> known.addAll(PeerUrl.listed(member.getPeerUrlsList())));
+    if (given.equals(known) && find(answer, config.self()) != null) {
+      return null;
+    }
     if (answer.members().getMembersCount() != config.members().size()) {
       return invalid(answer, "member count is unequal");
     }
@@ -181,7 +200,7 @@ public final class Bootstrap {
   /** Returns the first answer. All members that run have the same list in the end. */
   private @Nullable Answer ask() throws StartException, InterruptedException {
     for (Member other : config.others()) {
-      Answer answer = asking.ask(other.address());
+      Answer answer = asking.askAny(other.addresses());
       if (answer != null) {
         return answer;
       }
@@ -190,10 +209,9 @@ public final class Bootstrap {
   }
 
   private static dev.rowan.proto.rowanpb.@Nullable Member find(Answer answer, Member listed) {
-    Set<String> urls =
-        listed.peerUrls().stream().map(PeerUrl::toString).collect(Collectors.toSet());
+    Set<PeerUrl> urls = Set.copyOf(listed.peerUrls());
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {
-      if (new HashSet<>(member.getPeerUrlsList()).equals(urls)) {
+      if (Set.copyOf(PeerUrl.listed(member.getPeerUrlsList())).equals(urls)) {
         return member;
       }
     }

@@ -139,7 +139,7 @@ final class FirstStart {
               + advice);
     }
     for (Member other : config.others()) {
-      if (asking.ask(other.address()) != null) {
+      if (asking.askAny(other.addresses()) != null) {
         throw new StartException(
             "%s has a single server's store, and member %s runs already with another one%s"
                 .formatted(file, other.name(), advice));
@@ -152,7 +152,7 @@ final class FirstStart {
       throws StartException, InterruptedException {
     for (Member other : first) {
       Bootstrap.Answer answer =
-          other.id() == identity.memberId() ? null : asking.ask(other.address());
+          other.id() == identity.memberId() ? null : asking.askAny(other.addresses());
       if (answer == null) {
         continue;
       }

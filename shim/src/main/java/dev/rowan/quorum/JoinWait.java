@@ -91,7 +91,9 @@ final class JoinWait {
       return;
     }
     for (Peer peer : peers) {
-      Bootstrap.Answer answer = asking.ask(peer.address());
+      Bootstrap.Answer answer =
+          asking.askAny(
+              raft.directory().addresses(peer.id(), peer.address(), raft.listensSecurely()));
       if (answer != null
           && answer.clusterId() == raft.clusterId()
           && answer.members().getRemovedList().contains(self)) {

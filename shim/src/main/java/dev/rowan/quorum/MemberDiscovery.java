@@ -4,10 +4,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.raft.Discovered;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.member.RaftMembers;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -36,10 +39,11 @@ final class MemberDiscovery implements Bootstrap.Asking {
 
   private final @Nullable PeerTls tls;
   private final CompletableFuture<Void> stopAsked;
+  private final Set<PeerAddress> unasked = new HashSet<>();
   private final long startNanos = System.nanoTime();
 
   /**
-   * @param tls null for plain TCP
+   * @param tls null if this member has no certificate
    * @param stopAsked completed when the process must stop
    */
   MemberDiscovery(@Nullable PeerTls tls, CompletableFuture<Void> stopAsked) {
@@ -48,17 +52,27 @@ final class MemberDiscovery implements Bootstrap.Asking {
   }
 
   @Override
-  public Bootstrap.@Nullable Answer ask(String address)
+  public Bootstrap.@Nullable Answer ask(PeerAddress address)
       throws StartException, InterruptedException {
+    if (address.secure() && tls == null) {
+      if (unasked.add(address)) {
+        LOG.atWarn()
+            .addKeyValue("address", address.place())
+            .log("another member needs TLS; set --peer-cert-file and --peer-key-file to reach it");
+      }
+      return null;
+    }
     try {
-      Discovered found = RaftMembers.discover(address, tls, ANSWER_MAX, stopAsked);
+      Discovered found =
+          RaftMembers.discover(
+              address.place(), address.secure() ? tls : null, ANSWER_MAX, stopAsked);
       return new Bootstrap.Answer(found.clusterId(), Members.parseFrom(found.description()));
     } catch (RaftException.NotDiscovered | InvalidProtocolBufferException e) {
       if (stopAsked.isDone()) {
         throw stopped();
       }
       LOG.atDebug()
-          .addKeyValue("address", address)
+          .addKeyValue("address", address.place())
           .addKeyValue("reason", e.getMessage())
           .log("no member answers at this address");
       return null;

@@ -1,5 +1,9 @@
 package dev.rowan.quorum;
 
+import dev.rowan.cluster.PeerUrls;
+import dev.rowan.raft.HostAddresses;
+import dev.rowan.raft.PeerAddress;
+import dev.rowan.raft.RaftConfig;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Collections;
@@ -7,13 +11,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The URL at which other members reach a member: {@code http://host:port}, or https for TLS.
+ * A URL at which other members reach a member: {@code http://host:port} or {@code unix://path}, and
+ * https or unixs for TLS.
  *
- * @param host a name, an IPv4 address, or an IPv6 address in brackets
+ * @param host a name, an IPv4 address, or an IPv6 address in brackets. For a unix socket, the host
+ *     that a certificate must name
+ * @param port -1 for a unix socket
+ * @param text the URL as etcd writes it and hashes it into ids
  */
-public record PeerUrl(boolean secure, String host, int port) {
+public record PeerUrl(boolean secure, String host, int port, String text) {
   private static final Pattern FORM =
       Pattern.compile("(?i)(https?)://([^\\[\\]:/?#@\\s,]+|\\[[0-9a-f:.]+\\]):(0|[1-9][0-9]{0,4})");
 
@@ -22,21 +31,81 @@ public record PeerUrl(boolean secure, String host, int port) {
   /**
    * Parses a URL.
    *
-   * @throws IllegalArgumentException if it isn't exactly a scheme, a host and a port
+   * @throws IllegalArgumentException unless it is exactly a scheme with a host and a port, or with
+   *     a socket's path
    */
   public static PeerUrl parse(String text) {
-    Matcher url = FORM.matcher(text.strip());
-    if (!url.matches() || Integer.parseInt(url.group(3)) > PORT_MAX) {
+    PeerUrl url = exact(text.strip());
+    if (url == null) {
       throw new IllegalArgumentException(
-          "\"" + text + "\" is not http:// or https:// with a host and a port, and nothing else");
+          "\""
+              + text
+              + "\" is not http:// or https:// with a host and a port, and nothing else,"
+              + " nor unix:// or unixs:// with a path");
     }
-    boolean secure = url.group(1).toLowerCase(Locale.ROOT).equals("https");
-    return new PeerUrl(secure, url.group(2), Integer.parseInt(url.group(3)));
+    return url;
   }
 
-  /** The address to connect to: {@code host:port}. */
+  private static @Nullable PeerUrl exact(String text) {
+    String address = PeerUrls.address(text);
+    if (address != null && address.startsWith(PeerAddress.UNIX)) {
+      String normal = PeerUrls.normalized(List.of(text)).getFirst();
+      return new PeerUrl(normal.startsWith("unixs"), PeerAddress.host(address), -1, normal);
+    }
+    Matcher url = FORM.matcher(text);
+    if (!url.matches() || Integer.parseInt(url.group(3)) > PORT_MAX) {
+      return null;
+    }
+    String scheme = url.group(1).toLowerCase(Locale.ROOT);
+    String host = url.group(2);
+    int port = Integer.parseInt(url.group(3));
+    return new PeerUrl(scheme.equals("https"), host, port, scheme + "://" + host + ":" + port);
+  }
+
+  /**
+   * Reads a URL of the member list, which may have more parts or be no URL at all (CL-5).
+   *
+   * @return null if nobody can dial it
+   */
+  public static @Nullable PeerUrl listed(String text) {
+    String stripped = text.strip();
+    String address = PeerUrls.address(stripped);
+    if (address == null || address.startsWith(PeerAddress.UNIX)) {
+      return exact(stripped);
+    }
+    String scheme = stripped.substring(0, stripped.indexOf(':'));
+    PeerUrl url = exact(scheme + "://" + address.replaceFirst(":0+(?=[0-9]+$)", ":"));
+    return url == null || url.port == 0 ? null : url;
+  }
+
+  /** The URLs of a member of the list that can be dialled. */
+  static List<PeerUrl> listed(List<String> texts) {
+    return texts.stream()
+        .<PeerUrl>mapMulti((text, urls) -> {
+          PeerUrl url = listed(text);
+          if (url != null) {
+            urls.accept(url);
+          }
+        })
+        .toList();
+  }
+
+  /** The place to connect to: {@code host:port}, or {@code unix://path}. */
   public String address() {
-    return host + ":" + port;
+    return port < 0 ? String.valueOf(PeerUrls.address(text)) : host + ":" + port;
+  }
+
+  PeerAddress dialled() {
+    return new PeerAddress(address(), secure);
+  }
+
+  /** Waits for the name server. */
+  RaftConfig.Listener listener() {
+    return new RaftConfig.Listener(
+        port < 0
+            ? PeerAddress.parse(address())
+            : HostAddresses.local(host.replaceAll("[\\[\\]]", ""), port),
+        secure);
   }
 
   /**
@@ -46,6 +115,9 @@ public record PeerUrl(boolean secure, String host, int port) {
   public boolean isSamePlace(PeerUrl other) {
     if (secure != other.secure || port != other.port) {
       return false;
+    }
+    if (port < 0) {
+      return address().equals(other.address());
     }
     try {
       return host.equalsIgnoreCase(other.host)
@@ -57,9 +129,8 @@ public record PeerUrl(boolean secure, String host, int port) {
     }
   }
 
-  /** The URL as etcd writes it and hashes it into ids. */
   @Override
   public String toString() {
-    return (secure ? "https://" : "http://") + address();
+    return text;
   }
 }

@@ -53,6 +53,7 @@ public final class Quorum {
     this.config = config;
     this.raft = raft;
     membership = new Membership(first(config, raft, folder));
+    ListedAddresses.follow(membership, raft);
     exchange = new PeerExchange(membership::toBytes);
     relay = new CommandRelay(raft.memberId(), ByteString::empty);
     exchange.handle(PeerExchange.Kind.COMMANDS, call -> relay.call(0, call));

@@ -2,14 +2,15 @@ package dev.rowan.quorum;
 
 import dev.rowan.etcd.StartException;
 import dev.rowan.quorum.members.MemberIds;
-import dev.rowan.raft.HostAddresses;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
+import dev.rowan.raft.PeerAddress;
+import dev.rowan.raft.PeerDirectory;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
+import dev.rowan.tls.LazyPeerContexts;
 import dev.rowan.tls.PeerContexts;
 import dev.rowan.tls.PeerTlsConfig;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +31,13 @@ import org.slf4j.LoggerFactory;
  * @param limits of the log
  * @param strictReconfig whether changes of members that would cost the majority are refused
  * @param learnersMax most learners at a time
- * @param tls null if members use plain TCP
+ * @param tls null if this member has no certificate
  */
 public record QuorumConfig(
     String name,
     List<Member> members,
     Start start,
-    PeerUrl listen,
+    List<PeerUrl> listen,
     Path folder,
     RaftConfig.Timing timing,
     RaftConfig.Limits limits,
@@ -62,16 +63,20 @@ public record QuorumConfig(
    * A member of --initial-cluster.
    *
    * @param id in a new quorum. A member that was added later has another id
-   * @param peerUrls in their order; others connect to the first
+   * @param peerUrls in their order
    */
   public record Member(long id, String name, List<PeerUrl> peerUrls) {
     public Member {
       peerUrls = List.copyOf(peerUrls);
     }
 
-    /** The address that others connect to, host:port. */
+    /** The address for Raft's own set of members. */
     public String address() {
       return peerUrls.getFirst().address();
+    }
+
+    List<PeerAddress> addresses() {
+      return peerUrls.stream().map(PeerUrl::dialled).toList();
     }
 
     Peer peer() {
@@ -81,6 +86,7 @@ public record QuorumConfig(
 
   public QuorumConfig {
     members = List.copyOf(members);
+    listen = List.copyOf(listen);
   }
 
   /** This member's entry in --initial-cluster. */
@@ -101,15 +107,18 @@ public record QuorumConfig(
   /**
    * Reads the TLS files for connections between members, or makes them for --peer-auto-tls.
    *
-   * @return null if members use plain TCP
+   * @return null if this member has no certificate
    * @throws StartException naming the unusable file and the reason
    */
   public @Nullable PeerTls openTls() throws StartException {
     if (tls == null) {
       return null;
     }
+    if (listen.stream().noneMatch(PeerUrl::secure)) {
+      return new LazyPeerContexts(tls);
+    }
     PeerContexts contexts = PeerContexts.open(tls);
-    members.forEach(member -> contexts.expect(member.address()));
+    members.forEach(member -> member.peerUrls().forEach(url -> contexts.expect(url.address())));
     return contexts;
   }
 
@@ -182,15 +191,12 @@ public record QuorumConfig(
         ids.clusterId(),
         ids.memberId(),
         folder,
-        listenAddress(),
+        listen.stream().map(PeerUrl::listener).toList(),
         peers,
         how,
         timing,
         limits,
-        peerTls);
-  }
-
-  private InetSocketAddress listenAddress() {
-    return HostAddresses.local(listen.host().replaceAll("[\\[\\]]", ""), listen.port());
+        peerTls,
+        new PeerDirectory(members.stream().map(Member::addresses).toList()));
   }
 }

@@ -105,6 +105,16 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         "Bytes from members.",
         FROM,
         OfPeer::bytesReceived);
+    ofPeers(
+        "etcd_network_peer_sent_failures_total",
+        "Messages to members that could not be sent, or got no reply in time.",
+        TO,
+        OfPeer::sendFailures);
+    ofPeers(
+        "etcd_network_peer_received_failures_total",
+        "Messages from members that could not be read.",
+        FROM,
+        OfPeer::receiveFailures);
     GaugeWithCallback.builder()
         .name("etcd_network_known_peers")
         .help("The members.")

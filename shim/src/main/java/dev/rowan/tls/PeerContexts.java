@@ -61,8 +61,13 @@ public final class PeerContexts implements PeerTls {
   }
 
   @Override
+  public boolean checksCallers() {
+    return config.own().selfSigned() != null || config.own().clients().required();
+  }
+
+  @Override
   public void expect(String address) {
-    memberHosts.add(PeerAddress.parse(address).getHostString());
+    memberHosts.add(PeerAddress.host(address));
   }
 
   @Override

@@ -68,7 +68,7 @@ class PeerUrlsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "nonsense", "http://host", "http://:1", "http://host:", "unix://a:1"})
+  @ValueSource(strings = {"", "nonsense", "http://host", "http://:1", "http://host:", "unix://"})
   void aUrlWithoutHostOrPortHasNoAddress(String url) {
     assertThat(PeerUrls.address(url)).isNull();
   }

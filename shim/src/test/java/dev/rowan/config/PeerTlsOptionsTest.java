@@ -125,7 +125,7 @@ class PeerTlsOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"http://10.0.0.1:2380", "http://0.0.0.0:1"})
-  void allMembersUseTlsOrNone(String listen) {
+  void aNewMemberWithAnHttpsUrlListensWithTls(String listen) {
     assertThatThrownBy(() ->
             serve(
                 "--name=a --initial-cluster=a=https://h:1 --listen-peer-urls="
@@ -134,6 +134,15 @@ class PeerTlsOptionsTest {
                     + PAIR))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--initial-cluster has a=https://h:1 but --listen-peer-urls has ");
+  }
+
+  @Test
+  void aMemberThatListensWithoutTlsKeepsItsCertificateAndStartsWithoutTheFiles() throws Exception {
+    var quorum = Objects.requireNonNull(serve(HTTP + PAIR + CA).config().quorum());
+
+    var contexts = Objects.requireNonNull(quorum.openTls());
+
+    assertThatThrownBy(contexts::client).isInstanceOf(IllegalStateException.class);
   }
 
   @Test

@@ -44,7 +44,7 @@ class QuorumOptionsTest {
 
     assertThat(quorum.name()).isEqualTo("a");
     assertThat(quorum.start()).isEqualTo(Start.NEW);
-    assertThat(quorum.listen()).hasToString("http://127.0.0.1:2380");
+    assertThat(quorum.listen()).hasToString("[http://127.0.0.1:2380]");
     assertThat(quorum.folder()).isEqualTo(Path.of("a.rowan", "raft").toAbsolutePath());
     assertThat(quorum.strictReconfig()).isTrue();
     assertThat(quorum.learnersMax()).isEqualTo(1);
@@ -72,20 +72,17 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void aMemberMayHaveSeveralUrlsOfWhichOneIsUsed() throws UsageException {
+  void aMemberMayHaveSeveralUrls() throws UsageException {
     Invocation.Serve serve =
-        serve("--name=a --initial-cluster=a=http://h:2,b=http://h:3,a=http://h:1");
+        serve(
+            "--name=a --initial-cluster=a=http://h:2,b=https://h:3,a=http://h:1 --listen-peer-urls=http://h:1,unix://h:2");
 
     QuorumConfig quorum = Objects.requireNonNull(serve.config().quorum());
 
     assertThat(quorum.self().peerUrls()).hasToString("[http://h:1, http://h:2]");
     assertThat(quorum.self().address()).isEqualTo("h:1");
-    assertThat(serve.notes())
-        .containsExactly(
-            new Flags.Note(
-                "member a has several peer URLs; Rowan uses http://h:1",
-                "flag",
-                "--initial-cluster"));
+    assertThat(quorum.listen()).hasToString("[http://h:1, unix://h:2]");
+    assertThat(serve.notes()).isEmpty();
   }
 
   @Test
@@ -99,7 +96,7 @@ class QuorumOptionsTest {
                 + " --strict-reconfig-check=false --max-learners=0");
 
     assertThat(quorum.start()).isEqualTo(Start.JOIN);
-    assertThat(quorum.listen()).isEqualTo(PeerUrl.parse("http://0.0.0.0:1"));
+    assertThat(quorum.listen()).containsExactly(PeerUrl.parse("http://0.0.0.0:1"));
     assertThat(quorum.folder()).isEqualTo(Path.of("/d/raft"));
     assertThat(quorum.timing())
         .isEqualTo(
@@ -170,8 +167,8 @@ class QuorumOptionsTest {
             + " initial cluster configuration (--initial-cluster)",
         "--name=a --initial-cluster=http://h:1 | --initial-cluster: \"http://h:1\" is not a list"
             + " like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a port",
-        "--name=a --initial-cluster=a=unix:///s | --initial-cluster: \"unix:///s\" is not http://"
-            + " or https:// with a host and a port, and nothing else",
+        "--name=a --initial-cluster=a=ftps:///s | --initial-cluster: \"ftps:///s\" is not http://"
+            + " or https:// with a host and a port, and nothing else, nor unix:// or unixs:// with a path",
         "--name=a --initial-cluster=a=http://h:0 | --initial-cluster: \"a=http://h:0\" is not a"
             + " list like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a"
             + " port",
@@ -187,17 +184,17 @@ class QuorumOptionsTest {
             + " has http://i:1 but missing from --initial-cluster=a=http://h:1",
         "--name=a --initial-cluster=a=http://h:1 --initial-advertise-peer-urls=h:1 |"
             + " --initial-advertise-peer-urls: \"h:1\" is not http:// or https:// with a host and a"
-            + " port, and nothing else",
+            + " port, and nothing else, nor unix:// or unixs:// with a path",
         "--name=a --initial-cluster=a=http://h:1 --initial-cluster-state=old |"
             + " --initial-cluster-state: \"old\" is not new or existing",
-        "--name=a --initial-cluster=a=http://h:1 --listen-peer-urls=http://h:1,http://i:1 |"
-            + " --listen-peer-urls: \"http://h:1,http://i:1\" is not one URL like"
-            + " http://10.0.0.1:2380 or http://0.0.0.0:2380",
+        "--name=a --initial-cluster=a=http://h:1 --listen-peer-urls=http://h:1,i:1 |"
+            + " --listen-peer-urls: \"http://h:1,i:1\" is not a list of URLs like"
+            + " http://0.0.0.0:2380, separated by commas",
         "--name=a --initial-cluster=a=http://h:1 --listen-peer-urls=http://127.0.0.1:2379 |"
             + " --listen-peer-urls and --listen-client-urls must differ: both have 127.0.0.1:2379",
-        "--name=a --initial-cluster=a=http://h:1,b=https://i:1 | --initial-cluster has"
-            + " b=https://i:1 but --listen-peer-urls has http://127.0.0.1:2380: use https:// for"
-            + " all members or for none",
+        "--name=a --initial-cluster=a=https://h:1,b=http://i:1 | --initial-cluster has"
+            + " a=https://h:1 but --listen-peer-urls has http://127.0.0.1:2380: use TLS for both"
+            + " or for neither",
         "--name=a --initial-cluster=a=http://h:1 --endpoint=postgres://h/d | --initial-cluster and"
             + " --endpoint cannot be used together: members of a quorum keep their data in files",
         "--name=a --initial-cluster=a=http://h:1 --unsafe-no-fsync | --unsafe-no-fsync and"

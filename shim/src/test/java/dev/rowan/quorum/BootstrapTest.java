@@ -10,6 +10,7 @@ import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.quorum.QuorumConfig.Start;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.Peer;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.RaftConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +41,23 @@ class BootstrapTest {
   private final List<String> asked = new ArrayList<>();
 
   @Test
+  void aMemberJoinsBesideUnnamedOnesAndAsksAtEachUrlWithItsScheme() throws Exception {
+    Member unnamed =
+        new Member(7, "", List.of(C.peerUrls().getFirst(), PeerUrl.parse("https://d:3")));
+    Member d = new Member(8, "d", List.of(PeerUrl.parse("https://d:3")));
+    var undialable = dev.rowan.proto.rowanpb.Member.newBuilder().setId(5).addPeerUrls("http://:1");
+    running =
+        Map.of(
+            "d:3 (TLS)",
+            new Answer(77, members(added(42, A), added(9, C), added(8, d), undialable.build())));
+
+    RaftConfig raft = bootstrap(Start.JOIN, A, unnamed);
+
+    assertThat(raft.memberId()).isEqualTo(42);
+    assertThat(asked).containsExactly("c:3", "d:3 (TLS)");
+  }
+
+  @Test
   void aNewClusterBeginsWithItsMembers() throws Exception {
     RaftConfig raft = bootstrap(Start.NEW, A, B);
 
@@ -50,8 +68,7 @@ class BootstrapTest {
         .containsExactly(
             new Peer(3, "[::1]:1", Peer.Role.VOTER), new Peer(-2, "b:3", Peer.Role.VOTER));
     assertThat(raft.folder()).isEqualTo(folder());
-    assertThat(raft.listen().getAddress().isLoopbackAddress()).isTrue();
-    assertThat(raft.listen().getPort()).isEqualTo(2380);
+    assertThat(raft.listeners()).containsExactly(PeerUrl.parse("http://[::1]:2380").listener());
     assertThat(asked).containsExactly("b:3");
   }
 
@@ -325,7 +342,7 @@ class BootstrapTest {
             "a",
             List.of(members),
             start,
-            PeerUrl.parse("http://[::1]:2380"),
+            List.of(PeerUrl.parse("http://[::1]:2380")),
             folder(),
             RaftConfig.Timing.DEFAULT,
             RaftConfig.Limits.DEFAULT,
@@ -337,9 +354,9 @@ class BootstrapTest {
         null,
         new Bootstrap.Asking() {
           @Override
-          public @Nullable Answer ask(String address) {
-            asked.add(address);
-            return running.get(address);
+          public @Nullable Answer ask(PeerAddress address) {
+            asked.add(address.toString());
+            return running.get(address.toString());
           }
 
           @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.etcd.StartException;
+import dev.rowan.raft.PeerAddress;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -28,7 +29,8 @@ class MemberDiscoveryTest {
     try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       Future<Bootstrap.@Nullable Answer> asked =
-          threads.submit(() -> discovery.ask("127.0.0.1:" + busy.getLocalPort()));
+          threads.submit(
+              () -> discovery.ask(new PeerAddress("127.0.0.1:" + busy.getLocalPort(), false)));
       try (Socket _ = busy.accept()) {
         assertThatThrownBy(() -> asked.get(BUSY_MILLIS, TimeUnit.MILLISECONDS))
             .isInstanceOf(TimeoutException.class);
@@ -49,7 +51,7 @@ class MemberDiscoveryTest {
       port = free.getLocalPort();
     }
 
-    assertThat(discovery.ask("127.0.0.1:" + port)).isNull();
+    assertThat(discovery.ask(new PeerAddress("127.0.0.1:" + port, false))).isNull();
     assertThat(discovery.again()).isTrue();
     stopAsked.complete(null);
     assertThatThrownBy(discovery::again).isInstanceOf(StartException.class);

@@ -15,6 +15,10 @@ class PeerUrlTest {
     "' HTTPS://Host.example:1 ', Host.example:1, https://Host.example:1",
     "http://db_1.ns.svc:65535, db_1.ns.svc:65535, http://db_1.ns.svc:65535",
     "http://[fd00::1]:2380, [fd00::1]:2380, http://[fd00::1]:2380",
+    "unix://localhost:2380, unix://localhost:2380, unix://localhost:2380",
+    "UNIXS://127.0.0.1:2100112345, unix://127.0.0.1:2100112345, unixs://127.0.0.1:2100112345",
+    "unix:///run/peer.sock, unix:///run/peer.sock, unix:///run/peer.sock",
+    "unix:peer.sock, unix://peer.sock, unix:peer.sock",
     "http://0.0.0.0:0, 0.0.0.0:0, http://0.0.0.0:0"
   })
   void aUrlIsSchemeHostAndPort(String text, String address, String url) {
@@ -23,6 +27,26 @@ class PeerUrlTest {
     assertThat(parsed.address()).isEqualTo(address);
     assertThat(parsed).hasToString(url);
     assertThat(PeerUrl.parse(url)).isEqualTo(parsed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https://u@h:02380/path, https://h:2380",
+    "' HTTP://h:1?q', http://h:1",
+    "unixs://a:1, unixs://a:1",
+    "http://:1, null",
+    "http://h:0, null",
+    "nonsense, null"
+  })
+  void aListedUrlCountsIfItCanBeDialled(String text, String url) {
+    assertThat(String.valueOf(PeerUrl.listed(text))).isEqualTo(url);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"unixs://127.0.0.1:21001, 127.0.0.1", "unixs:///run/peer.sock, localhost"})
+  void aSocketHasAHostForCertificates(String text, String host) {
+    assertThat(PeerUrl.parse(text).host()).isEqualTo(host);
+    assertThat(PeerUrl.parse(text).secure()).isTrue();
   }
 
   @Test
@@ -46,14 +70,14 @@ class PeerUrlTest {
         "http://h:65536",
         "http://h:02380",
         "http://fd00::1:2380",
-        "unix:///run/peer.sock",
-        "unixs://localhost:2380",
+        "unix://",
+        "unix:",
         "ftp://h:1"
       })
   void whatIsMoreOrLessIsRefused(String text) {
     assertThatThrownBy(() -> PeerUrl.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage(
+        .hasMessageStartingWith(
             "\"" + text + "\" is not http:// or https:// with a host and a port, and nothing else");
   }
 }

@@ -6,6 +6,7 @@ import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.LoggedProposals;
 import dev.rowan.raft.MemberIdentity;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
@@ -46,7 +47,7 @@ public final class RaftMembers {
    * Asks the member at an address for its identity, and waits for the answer. Needs no leader. For
    * processes that are no members yet.
    *
-   * @param address host:port
+   * @param address the place of a {@link PeerAddress}
    * @param tls null for plain TCP
    * @param atMost longest wait. It ends after 2 s if no process accepts the connection
    */
@@ -63,7 +64,7 @@ public final class RaftMembers {
   public static Discovered discover(
       String address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
       throws RaftException.NotDiscovered, InterruptedException {
-    return Discovery.ask(address, tls, atMost, givenUp);
+    return Discovery.ask(new PeerAddress(address, tls != null), tls, atMost, givenUp);
   }
 
   /**

@@ -103,7 +103,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     measures = new RaftMeasures();
     threads = parts.add(PeerThreads.open());
     links = parts.add(new PeerLinks(config, frameBytesMax, threads, measures));
-    server = parts.add(PeerServer.open(config, frameBytesMax, threads, measures, links::heard));
+    server = parts.add(PeerServer.open(config, frameBytesMax, threads, measures, links));
     RaftFolder folder = new RaftFolder(config);
     FoundLog found = folder.prepare(machine);
     SnapshotFolder copies =

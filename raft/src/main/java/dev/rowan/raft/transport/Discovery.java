@@ -2,6 +2,7 @@ package dev.rowan.raft.transport;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.raft.Discovered;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftException;
@@ -30,7 +31,7 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
   private Discovery() {}
 
   public static Discovered ask(
-      String address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
+      PeerAddress address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
       throws RaftException.NotDiscovered, InterruptedException {
     EventLoopGroup loop = PeerThreads.loop();
     try {
@@ -46,14 +47,14 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
 
   private Discovered ask(
       EventLoopGroup loop,
-      String address,
+      PeerAddress address,
       @Nullable PeerTls tls,
       Duration atMost,
       CompletableFuture<Void> givenUp)
       throws ExecutionException, TimeoutException, InterruptedException {
     Duration connectMax = atMost.compareTo(CONNECT_MAX) < 0 ? atMost : CONNECT_MAX;
     ChannelFuture connecting =
-        PeerLink.connect(loop, address, tls, connectMax, FRAME_BYTES_MAX, this);
+        PeerSockets.connect(loop, address, tls, connectMax, FRAME_BYTES_MAX, this);
     Channel channel = connecting.channel();
     connecting.addListener(done -> {
       if (!done.isSuccess()) {

@@ -46,6 +46,12 @@ public final class Frame {
   /** Whether the called member has no leader either. */
   public static final byte LEADERLESS = 17;
 
+  /**
+   * Instead of HELLO, with a lane after its body: the called member makes the calls over this
+   * connection, beginning with HELLO. Only sent after UNREACHED.
+   */
+  static final byte CALL_BACK = 19;
+
   static final byte REPLY = 20;
 
   /** A reply with a code and a text. */
@@ -57,12 +63,26 @@ public final class Frame {
   /** A part of a reply that is longer than a frame. Others follow, and the last one is a REPLY. */
   static final byte PART = 23;
 
+  /**
+   * One-way, to a caller, with a lane: it cannot be dialled, and is to call back. Members of older
+   * versions ignore it, because no call has its number 0.
+   */
+  static final byte UNREACHED = 24;
+
   /** Protocol and version. An incompatible change of the frames needs another number. */
   public static final long MAGIC = 0x524F_5741_4E52_0001L;
 
   private static final int HEAD_BYTES = 1 + Long.BYTES;
 
   private Frame() {}
+
+  static long number(PeerRoute.Lane lane) {
+    return lane == PeerRoute.Lane.SMALL ? 0 : 1;
+  }
+
+  static PeerRoute.Lane lane(long number) {
+    return number == 0 ? PeerRoute.Lane.SMALL : PeerRoute.Lane.LARGE;
+  }
 
   /** A decoder that refuses longer frames before it reads them. */
   static LengthFieldBasedFrameDecoder decoder(int bytesMax) {

@@ -26,14 +26,17 @@ final class PeerCall<T> {
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final CompletableFuture<T> future = new CompletableFuture<>();
   private final Function<ByteBuf, T> decoder;
+  private final Runnable failed;
 
   /** The parts of a reply that have arrived. */
   private @Nullable ByteBuf parts;
 
   /**
    * @param decoder reads the reply's body, which is valid during the call only
+   * @param failed runs if the call ends without a reply
    */
-  PeerCall(Function<ByteBuf, T> decoder) {
+  PeerCall(Function<ByteBuf, T> decoder, Runnable failed) {
+    this.failed = failed;
     this.decoder = decoder;
   }
 
@@ -48,7 +51,11 @@ final class PeerCall<T> {
 
   /** Ends the call because the connection is gone or the time is over. */
   void fail(String why) {
-    boolean never = state.getAndSet(State.OVER) == State.WAITING;
+    State before = state.getAndSet(State.OVER);
+    if (before != State.OVER && !future.isDone()) {
+      failed.run();
+    }
+    boolean never = before == State.WAITING;
     future.completeExceptionally(
         new PeerError(never ? PeerError.Code.NOT_SENT : PeerError.Code.UNREACHABLE, why));
   }

@@ -2,7 +2,6 @@ package dev.rowan.raft.transport;
 
 import dev.rowan.raft.PeerTls;
 import io.netty.channel.Channel;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
@@ -11,25 +10,26 @@ import java.net.InetSocketAddress;
 final class PeerHandshakes {
   private PeerHandshakes() {}
 
-  static void dial(Channel channel, PeerTls tls, InetSocketAddress target) {
-    SslContext context = tls.client();
-    add(
-        channel,
-        tls,
-        context.newHandler(channel.alloc(), target.getHostString(), target.getPort()));
+  static void dial(Channel channel, PeerTls tls, String host) {
+    add(channel, tls, tls.client().newHandler(channel.alloc(), host, 0));
   }
 
-  /** The check of a caller's certificate may look up names, so it runs on another thread. */
+  /**
+   * The check of a caller's certificate may look up names, so it runs on another thread. A caller
+   * on a unix socket comes from this machine.
+   */
   static void accept(Channel channel, PeerTls tls) {
-    InetSocketAddress from = (InetSocketAddress) channel.remoteAddress();
+    String host =
+        channel.remoteAddress() instanceof InetSocketAddress from
+            ? NetUtil.toAddressString(from.getAddress())
+            : "127.0.0.1";
     SslHandler handler =
-        tls.server()
-            .newHandler(
-                channel.alloc(),
-                NetUtil.toAddressString(from.getAddress()),
-                from.getPort(),
-                task -> PeerThreads.lookup().start(task));
+        tls.server().newHandler(channel.alloc(), host, 0, task -> PeerThreads.lookup().start(task));
     add(channel, tls, handler);
+  }
+
+  static boolean isSecure(Channel channel) {
+    return channel.pipeline().get(SslHandler.class) != null;
   }
 
   private static void add(Channel channel, PeerTls tls, SslHandler handler) {

@@ -1,39 +1,28 @@
 package dev.rowan.raft.transport;
 
 import dev.rowan.raft.PeerAddress;
-import dev.rowan.raft.PeerTls;
-import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
-import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.ConnectTimeoutException;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another member. It is never repaired; {@link PeerLinks} makes the next one. Any
+ * A connection to another member. It is never repaired; {@link PeerRoute} makes the next one. Any
  * thread; nothing waits.
  */
 public final class PeerLink implements AutoCloseable {
@@ -60,81 +49,88 @@ public final class PeerLink implements AutoCloseable {
   /** Used by the event loop. */
   private boolean greeted;
 
+  private final CompletableFuture<Boolean> greeting = new CompletableFuture<>();
+
+  /** Null if the other member opened the connection. */
+  private final @Nullable PeerAddress address;
+
+  private final Consumer<PeerRoute.Lane> callBack;
+
+  /** Whether the connection is a route's, which only the route closes. */
+  private volatile boolean shared;
+
   /**
    * Begins to connect. Frames that are sent meanwhile follow later.
    *
-   * @param greetingMax time that the other member has to confirm its identity
+   * @param connection opens the connection with this handler of its frames
+   * @param callBack runs if the other member cannot reach this one
    */
   PeerLink(
-      RaftConfig config,
-      long peerId,
-      String address,
-      Duration greetingMax,
-      int frameBytesMax,
+      @Nullable PeerAddress address,
+      Function<ChannelHandler, ChannelFuture> connection,
       PeerThreads threads,
-      RaftMeasures.OfPeer measures) {
+      RaftMeasures.OfPeer measures,
+      Consumer<PeerRoute.Lane> callBack) {
+    this.address = address;
     this.threads = threads;
     this.measures = measures;
-    Duration atMost = config.timing().election();
-    ChannelFuture connecting =
-        connect(threads.raft(), address, config.tls(), atMost, frameBytesMax, new Replies());
+    this.callBack = callBack;
+    ChannelFuture connecting = connection.apply(new Replies());
     channel = connecting.channel();
-    Payload hello = Payload.ofLongs(Frame.MAGIC, config.clusterId(), config.memberId(), peerId);
     connecting.addListener(done -> {
       if (!done.isSuccess()) {
-        nobodyListens =
-            done.cause() instanceof ConnectException
-                && !(done.cause() instanceof ConnectTimeoutException);
+        nobodyListens = address != null && PeerSockets.nobodyListens(address, done.cause());
         fail(String.valueOf(done.cause()));
       }
     });
-    channel
-        .closeFuture()
-        .addListener(closed -> fail("the connection to " + address + " was closed"));
-    var greeting = call(Frame.HELLO, hello, greetingMax, body -> true);
-    var _ =
-        greeting.whenComplete((greeted, thrown) -> {
-          if (thrown == null) {
-            greeted();
-          } else {
-            var _ = channel.close();
-          }
-        });
+    String whose = address == null ? "of the member" : "to " + address;
+    channel.closeFuture().addListener(closed -> fail("the connection " + whose + " was closed"));
   }
 
-  /** Begins a connection that sends and receives frames, over TLS if {@code tls} is set. */
-  static ChannelFuture connect(
-      EventLoopGroup loops,
-      String address,
-      @Nullable PeerTls tls,
-      Duration atMost,
-      int frameBytesMax,
-      ChannelHandler replies) {
-    InetSocketAddress target = PeerAddress.parse(address);
-    Bootstrap bootstrap = new Bootstrap();
-    if (Epoll.isAvailable()) {
-      // If TCP gets no acknowledgement for so long, a new connection may take another route.
-      bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, 2 * (int) atMost.toMillis());
-    }
-    return bootstrap
-        .group(loops)
-        .resolver(PeerNames.GROUP)
-        .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
-        .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.SO_KEEPALIVE, true)
-        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) atMost.toMillis())
-        .handler(
-            new ChannelInitializer<>() {
-              @Override
-              protected void initChannel(Channel made) {
-                if (tls != null) {
-                  PeerHandshakes.dial(made, tls, target);
-                }
-                made.pipeline().addLast(Frame.decoder(frameBytesMax));
-                made.pipeline().addLast(replies);
-              }
-            })
-        .connect(target);
+  /**
+   * Sends the first frame.
+   *
+   * @param atMost time that the other member has to confirm its identity
+   */
+  void greet(Payload hello, Duration atMost) {
+    var _ =
+        call(Frame.HELLO, hello, atMost, body -> true)
+            .whenCompleteAsync(
+                (greeted, thrown) -> {
+                  if (thrown == null) {
+                    greeted();
+                  } else {
+                    failure.compareAndSet(null, PeerError.of(thrown).getMessage());
+                    end();
+                  }
+                  greeting.complete(thrown == null);
+                },
+                channel.eventLoop());
+  }
+
+  /** Reports on the Raft thread whether the other member confirmed its identity. */
+  void whenGreeted(Consumer<Boolean> outcome) {
+    var _ = greeting.thenAcceptAsync(outcome, threads.raft());
+  }
+
+  /** Whether the other member has confirmed its identity, and the connection is still open. */
+  boolean works() {
+    return (address == null || greeting.getNow(false)) && channel.isOpen();
+  }
+
+  /** Whether one of these addresses was dialled. */
+  boolean leadsTo(List<PeerAddress> addresses) {
+    return address != null && addresses.contains(address);
+  }
+
+  boolean isPlainCallBack() {
+    return address == null && !PeerHandshakes.isSecure(channel);
+  }
+
+  /** Makes {@link #close} do nothing. */
+  PeerLink shared() {
+    shared = true;
+    return this;
   }
 
   /** Whether the connection was refused because no process listens there. */
@@ -160,7 +156,8 @@ public final class PeerLink implements AutoCloseable {
   public <T> CompletableFuture<T> call(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
     long number = numbers.incrementAndGet();
-    PeerCall<T> call = new PeerCall<>(decoder);
+    PeerCall<T> call =
+        new PeerCall<>(decoder, kind == Frame.HELLO ? () -> {} : measures::sendFailed);
     call.send();
     calls.put(number, call);
     if (channel.eventLoop().inEventLoop() && greeted) {
@@ -178,7 +175,7 @@ public final class PeerLink implements AutoCloseable {
   public <T> CompletableFuture<T> ask(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
     long number = numbers.incrementAndGet();
-    PeerCall<T> call = new PeerCall<>(decoder);
+    PeerCall<T> call = new PeerCall<>(decoder, measures::sendFailed);
     calls.put(number, call);
     channel.eventLoop().execute(() -> ask(call, () -> write(kind, number, body)));
     return await(call, number, atMost);
@@ -203,7 +200,7 @@ public final class PeerLink implements AutoCloseable {
   <T> CompletableFuture<T> askLarge(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
     long number = numbers.incrementAndGet();
-    PeerCall<T> call = new PeerCall<>(decoder);
+    PeerCall<T> call = new PeerCall<>(decoder, measures::sendFailed);
     calls.put(number, call);
     channel
         .eventLoop()
@@ -286,6 +283,12 @@ public final class PeerLink implements AutoCloseable {
 
   @Override
   public void close() {
+    if (!shared) {
+      end();
+    }
+  }
+
+  void end() {
     var _ = channel.close();
   }
 
@@ -303,7 +306,9 @@ public final class PeerLink implements AutoCloseable {
       byte kind = frame.readByte();
       long number = frame.readLong();
       PeerCall<?> call = calls.get(number);
-      if (call != null && kind == Frame.ERROR) {
+      if (kind == Frame.UNREACHED) {
+        callBack.accept(Frame.lane(frame.readLong()));
+      } else if (call != null && kind == Frame.ERROR) {
         call.refused(PeerError.read(frame));
       } else if (call != null && kind == Frame.PART) {
         call.part(frame);

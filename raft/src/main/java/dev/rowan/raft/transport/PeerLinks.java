@@ -1,33 +1,37 @@
 package dev.rowan.raft.transport;
 
+import dev.rowan.raft.PeerAddress;
+import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.transport.PeerRoute.Lane;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to the other members, opened on demand: one to each, and a second one for large
- * messages, because heartbeats would wait behind them. Any thread; nothing waits.
+ * The connections to the other members, opened on demand: a {@link PeerRoute} to each. Any thread;
+ * nothing waits.
  */
 public final class PeerLinks implements AutoCloseable {
   private final RaftConfig config;
   private final int frameBytesMax;
   private final PeerThreads threads;
   private final RaftMeasures measures;
-  private final Map<Long, String> addresses = new ConcurrentHashMap<>();
-  private final Map<Long, Entry> links = new ConcurrentHashMap<>();
-  private final Map<Long, Entry> large = new ConcurrentHashMap<>();
-  private volatile boolean closed;
+  private final boolean listensSecurely;
+  private final Map<Long, PeerRoute> routes = new ConcurrentHashMap<>();
 
-  private record Entry(PeerLink link, String address, long madeNanos) {}
+  /** Null until the member listens. */
+  private volatile @Nullable PeerServer server;
+
+  private volatile boolean closed;
 
   public PeerLinks(
       RaftConfig config, int frameBytesMax, PeerThreads threads, RaftMeasures measures) {
@@ -35,19 +39,19 @@ public final class PeerLinks implements AutoCloseable {
     this.frameBytesMax = frameBytesMax;
     this.threads = threads;
     this.measures = measures;
+    listensSecurely = config.listensSecurely();
   }
 
-  /** Sets a member's address. A changed address closes the connections to the old one. */
+  /** Sets a member's address in Raft's set. Those of the directory count more. */
   public void address(long peerId, String address) {
     if (config.tls() != null) {
       config.tls().expect(address);
     }
-    String old = addresses.put(peerId, address);
-    if (old != null && !old.equals(address)) {
-      Stream.of(links.get(peerId), large.get(peerId))
-          .filter(Objects::nonNull)
-          .forEach(entry -> entry.link().close());
-    }
+    route(peerId, address).place(address);
+  }
+
+  private PeerRoute route(long peerId, String address) {
+    return routes.computeIfAbsent(peerId, id -> new PeerRoute(id, address, config, this, threads));
   }
 
   /**
@@ -55,65 +59,50 @@ public final class PeerLinks implements AutoCloseable {
    * moment ago.
    */
   public @Nullable PeerLink link(long peerId) {
-    return link(links, peerId);
+    return link(Lane.SMALL, peerId);
   }
 
-  private @Nullable PeerLink link(Map<Long, Entry> among, long peerId) {
-    String address = addresses.get(peerId);
-    if (address == null || closed) {
-      return null;
-    }
-    Entry entry = among.get(peerId);
-    if (entry == null || !entry.link().isOpen()) {
-      entry = among.compute(peerId, (id, known) -> renewed(id, known, address));
-    }
-    return entry.link().isOpen() ? entry.link() : null;
-  }
-
-  private Entry renewed(long peerId, @Nullable Entry known, String address) {
-    long now = System.nanoTime();
-    if (known != null) {
-      boolean recent = now - known.madeNanos() < config.timing().heartbeat().toNanos();
-      if (known.link().isOpen() || (recent && known.address().equals(address))) {
-        return known;
-      }
-    }
-    return new Entry(fresh(peerId, address), address, now);
+  private @Nullable PeerLink link(Lane lane, long peerId) {
+    PeerRoute route = routes.get(peerId);
+    return route == null || closed ? null : route.link(lane);
   }
 
   /** Called when a member connects. The next call to it skips the pause after a failed attempt. */
   public void heard(long peerId) {
-    for (Map<Long, Entry> each : List.of(links, large)) {
-      each.computeIfPresent(peerId, (id, known) -> known.link().isOpen() ? known : null);
+    PeerRoute route = routes.get(peerId);
+    if (route != null) {
+      route.heard();
     }
   }
 
-  /** Whether the last attempt to connect to a member was refused. */
+  /** Whether the last attempts to connect to a member were refused, at each of its addresses. */
   public boolean nobodyListens(long peerId) {
-    Entry entry = links.get(peerId);
-    return entry != null && entry.link().nobodyListens();
+    PeerRoute route = routes.get(peerId);
+    return route != null && route.nobodyListens();
   }
 
-  /** A new connection, which the caller closes. */
+  /** A connection for a transfer, which the caller closes. */
   public PeerLink fresh(long peerId, String address) {
     return fresh(peerId, address, config.timing().election());
   }
 
-  /** A new connection to a member that may take longer to confirm its identity. */
+  /** Such a connection to a member that may take longer to confirm its identity. */
   public PeerLink fresh(long peerId, String address, Duration greetingMax) {
-    return new PeerLink(
-        config, peerId, address, greetingMax, frameBytesMax, threads, measures.of(peerId));
+    PeerRoute route = route(peerId, address);
+    route.place(address);
+    return route.fresh(greetingMax);
   }
 
   public @Nullable String address(long peerId) {
-    return addresses.get(peerId);
+    PeerRoute route = routes.get(peerId);
+    return route == null ? null : route.place();
   }
 
   /** Calls a member over its connection. */
   public <T> CompletableFuture<T> call(
       long peerId, byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
-    PeerLink link = link(links, peerId);
-    return link == null ? unreachable(links, peerId) : link.call(kind, body, atMost, decoder);
+    PeerLink link = link(Lane.SMALL, peerId);
+    return link == null ? unreachable(Lane.SMALL, peerId) : link.call(kind, body, atMost, decoder);
   }
 
   /**
@@ -123,22 +112,100 @@ public final class PeerLinks implements AutoCloseable {
    */
   public <T> CompletableFuture<T> callLarge(
       long peerId, byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
-    PeerLink link = link(large, peerId);
-    return link == null ? unreachable(large, peerId) : link.askLarge(kind, body, atMost, decoder);
+    PeerLink link = link(Lane.LARGE, peerId);
+    return link == null
+        ? unreachable(Lane.LARGE, peerId)
+        : link.askLarge(kind, body, atMost, decoder);
   }
 
-  private static <T> CompletableFuture<T> unreachable(Map<Long, Entry> among, long peerId) {
-    Entry last = among.get(peerId);
-    String why = last == null ? "its address is unknown" : last.link().failure();
+  private <T> CompletableFuture<T> unreachable(Lane lane, long peerId) {
+    measures.of(peerId).sendFailed();
+    PeerRoute route = routes.get(peerId);
+    String why = route == null ? "its address is unknown" : route.failure(lane);
     return CompletableFuture.failedFuture(
         new PeerError(
             PeerError.Code.UNREACHABLE, "member %016x is unreachable: %s".formatted(peerId, why)));
   }
 
+  PeerLink dial(long peerId, PeerAddress address, Duration greetingMax) {
+    return open(peerId, address, greetingMax, frames -> connect(address, frames));
+  }
+
+  private ChannelFuture connect(PeerAddress address, ChannelHandler frames) {
+    return PeerSockets.connect(
+        threads.raft(), address, config.tls(), config.timing().election(), frameBytesMax, frames);
+  }
+
+  private PeerLink open(
+      long peerId,
+      @Nullable PeerAddress address,
+      Duration greetingMax,
+      Function<ChannelHandler, ChannelFuture> connection) {
+    PeerLink link =
+        new PeerLink(
+            address, connection, threads, measures.of(peerId), lane -> callBack(peerId, lane));
+    link.greet(
+        Payload.ofLongs(Frame.MAGIC, config.clusterId(), config.memberId(), peerId), greetingMax);
+    return link;
+  }
+
+  boolean listensSecurely() {
+    return listensSecurely;
+  }
+
+  /** False once the quorum's change to TLS is over, as far as this member can tell. */
+  boolean admitsPlain() {
+    return !listensSecurely || !config.directory().allSecure();
+  }
+
+  void answeredBy(PeerServer listening) {
+    server = listening;
+  }
+
+  void askToCallBack(long peerId, Lane lane) {
+    PeerServer listening = server;
+    if (listening != null) {
+      listening.askToCallBack(peerId, lane);
+    }
+  }
+
+  /** Opens a connection over which a member can call this one. */
+  private void callBack(long peerId, Lane lane) {
+    PeerServer listening = server;
+    PeerRoute route = routes.get(peerId);
+    if (listening != null && route != null && !closed) {
+      listening.callBack(peerId, lane, frames -> connect(route.next(), frames));
+    }
+  }
+
+  /**
+   * Takes a connection that a member opened for this one's calls. Runs on the Raft thread.
+   *
+   * @param frames the connection's handler, which is replaced
+   * @return false if it isn't needed, or proves less about the member than dialling would
+   */
+  boolean calledBack(long peerId, Lane lane, Channel channel, ChannelHandler frames) {
+    PeerRoute route = routes.get(peerId);
+    PeerTls tls = config.tls();
+    if (route == null) {
+      return false;
+    }
+    boolean anonymous = PeerHandshakes.isSecure(channel) && tls != null && !tls.checksCallers();
+    if (anonymous && route.addresses().stream().allMatch(PeerAddress::secure)) {
+      return false;
+    }
+    Function<ChannelHandler, ChannelFuture> connection =
+        replies -> {
+          PeerSockets.limitSilence(channel, config.timing().election());
+          channel.pipeline().replace(frames, "replies", replies);
+          return channel.newSucceededFuture();
+        };
+    return route.calledBack(lane, () -> open(peerId, null, config.timing().election(), connection));
+  }
+
   @Override
   public void close() {
     closed = true;
-    links.values().forEach(entry -> entry.link().close());
-    large.values().forEach(entry -> entry.link().close());
+    routes.values().forEach(PeerRoute::close);
   }
 }

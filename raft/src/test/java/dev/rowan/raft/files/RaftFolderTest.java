@@ -85,7 +85,7 @@ class RaftFolderTest {
             7,
             1,
             config.folder(),
-            config.listen(),
+            dev.rowan.harness.Ports.freeAddress(),
             config.peers(),
             config.start(),
             config.timing(),

@@ -86,7 +86,12 @@ class DiscoveryTest {
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     try (PeerThreads threads = PeerThreads.open();
         PeerServer starting =
-            PeerServer.open(config, 1 << 20, threads, new RaftMeasures(), greeted -> {})) {
+            PeerServer.open(
+                config,
+                1 << 20,
+                threads,
+                new RaftMeasures(),
+                new PeerLinks(config, 1 << 20, threads, new RaftMeasures()))) {
       assertThatThrownBy(() -> RaftMembers.discover(Cluster.text(starting.address()), null, LONG))
           .isInstanceOf(RaftException.NotDiscovered.class)
           .hasMessageContaining("the member is starting");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerTlsTest {
   @TempDir Path folder;
 
-  private static X509Bundle authority() throws Exception {
+  static X509Bundle authority() throws Exception {
     return new CertificateBuilder()
         .ecp256()
         .subject("CN=root")
@@ -34,7 +34,7 @@ class PeerTlsTest {
         .buildSelfSigned();
   }
 
-  private static PeerTls tls(String name, X509Bundle issuer, X509Bundle trusted, String address)
+  static PeerTls tls(String name, X509Bundle issuer, X509Bundle trusted, String address)
       throws Exception {
     X509Bundle issued =
         new CertificateBuilder()
@@ -118,15 +118,14 @@ class PeerTlsTest {
             Cluster.ID,
             1,
             member.folder(),
-            member.listen(),
+            cluster.listen(1),
             member.peers(),
             member.start(),
             member.timing(),
             member.limits(),
             tls);
-    try (PeerLink link =
-        new PeerLink(
-            caller, 1, address, Cluster.PATIENCE, 1 << 20, threads, new RaftMeasures().of(1))) {
+    try (PeerLinks links = new PeerLinks(caller, 1 << 20, threads, new RaftMeasures());
+        PeerLink link = links.fresh(1, address, Cluster.PATIENCE)) {
       return Cluster.get(
           link.call(Frame.PING, Payload.EMPTY, Cluster.PATIENCE, body -> true)
               .exceptionally(thrown -> false));

@@ -98,7 +98,7 @@ public final class Membership {
   }
 
   /** Runs a listener after each change, on the applier thread. It must not wait. */
-  void whenChanged(Runnable listener) {
+  public void whenChanged(Runnable listener) {
     listeners.add(listener);
   }
 }

@@ -5,10 +5,12 @@ import dev.rowan.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -282,12 +284,11 @@ final class Reconciliation {
     long id = member.getId();
     List<String> addresses = addresses(member);
     if (addresses.isEmpty()) {
-      trouble(id, "none of its peer URLs has a host and a port");
+      trouble(id, "none of its peer URLs has a host and a port, or a socket");
       return null;
     }
     if (peer == null) {
-      String address = addresses.get(Math.floorMod(turn, addresses.size()));
-      return new Step(id, Kind.ADD, () -> raft.addLearner(id, address));
+      return new Step(id, Kind.ADD, () -> raft.addLearner(id, addresses.getFirst()));
     }
     if (!addresses.contains(peer.address())) {
       return new Step(id, Kind.MOVE, () -> raft.changeAddress(id, addresses.getFirst()));
@@ -296,10 +297,12 @@ final class Reconciliation {
     return promote ? new Step(id, Kind.PROMOTE, () -> raft.promote(id)) : null;
   }
 
+  /** Sockets come last, because members of older versions know only host:port. */
   private static List<String> addresses(Member member) {
     return member.getPeerUrlsList().stream()
         .map(PeerUrls::address)
         .filter(Objects::nonNull)
+        .sorted(Comparator.comparing(address -> address.startsWith(PeerAddress.UNIX)))
         .toList();
   }
 

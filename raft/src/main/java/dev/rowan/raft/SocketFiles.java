@@ -1,0 +1,90 @@
+package dev.rowan.raft;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Looks after the files of unix sockets on which this process listens. */
+public final class SocketFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(SocketFiles.class);
+
+  /** S_IFMT and S_IFSOCK of stat(2). */
+  private static final int FILE_TYPE = 0xF000;
+
+  private static final int SOCKET = 0xC000;
+
+  private SocketFiles() {}
+
+  /**
+   * Removes a socket whose process is gone.
+   *
+   * @throws IOException if another process listens there, or if the file is not a socket
+   */
+  public static void makeWay(Path path) throws IOException {
+    try {
+      if (!isSocket(path)) {
+        throw new IOException("the file is there and is no socket");
+      }
+      if (isListenedOn(path)) {
+        throw new IOException("another process listens there");
+      }
+      Files.delete(path);
+    } catch (NoSuchFileException e) {
+      LOG.atTrace().addKeyValue("socket", path).log("nothing is in the way");
+    }
+  }
+
+  /** Java's own attributes don't tell a socket from a pipe or a device. */
+  private static boolean isSocket(Path path) throws IOException {
+    int mode = (Integer) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+    return (mode & FILE_TYPE) == SOCKET;
+  }
+
+  /**
+   * Only a refused connection shows that the process is gone.
+   *
+   * @throws IOException for a socket of another user or type, or one whose queue is full
+   */
+  private static boolean isListenedOn(Path path) throws IOException {
+    try (var probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      probe.configureBlocking(false);
+      probe.connect(UnixDomainSocketAddress.of(path));
+      return true;
+    } catch (ConnectException refused) {
+      return false;
+    } catch (SocketException e) {
+      throw new IOException("another process may use the socket: " + e.getMessage());
+    }
+  }
+
+  /** Restricts the socket to its owner. */
+  public static void restrict(Path path) throws IOException {
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
+  }
+
+  /** Removes a closed socket, unless another process has taken its name meanwhile. */
+  public static void remove(Path path) {
+    try {
+      if (isSocket(path) && !isListenedOn(path)) {
+        Files.delete(path);
+      }
+    } catch (NoSuchFileException e) {
+      LOG.atTrace().addKeyValue("socket", path).log("the socket is gone already");
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("socket", path)
+          .addKeyValue("error", String.valueOf(e.getMessage()))
+          .log("the socket cannot be removed");
+    }
+  }
+}

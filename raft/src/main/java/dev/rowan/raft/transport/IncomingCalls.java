@@ -1,0 +1,269 @@
+package dev.rowan.raft.transport;
+
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.transport.PeerRoute.Lane;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.util.concurrent.EventExecutor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the calls of one connection in their order: on the Raft thread, but the application's on
+ * one that may wait.
+ */
+final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
+  private static final Logger LOG = LoggerFactory.getLogger(IncomingCalls.class);
+
+  /** Time that a caller has to identify itself before it is disconnected. */
+  private static final Duration HELLO_MAX = Duration.ofSeconds(10);
+
+  /** Unread replies of a caller, in bytes: above the second number its calls aren't read. */
+  private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(4 << 20, 16 << 20);
+
+  private final Shared shared;
+  private final EventExecutor asked;
+
+  /** The member that this one called back; 0 on an accepted connection. */
+  private final long expected;
+
+  /** The caller's id; 0 until it has identified itself. */
+  private volatile long from;
+
+  private volatile RaftMeasures.@Nullable OfPeer measured;
+
+  /** Used by the Raft thread. */
+  private boolean secure;
+
+  /** What all connections of a member share. */
+  record Shared(
+      RaftConfig config,
+      int frameBytesMax,
+      RaftMeasures measures,
+      PeerLinks links,
+      PeerService service) {}
+
+  IncomingCalls(Shared shared, EventExecutor asked, long expected) {
+    this.shared = shared;
+    this.asked = asked;
+    this.expected = expected;
+  }
+
+  /** Asks the caller to call back, if it is this member. */
+  void askToCallBack(ChannelHandlerContext context, long peerId, Lane lane) {
+    if (from == peerId && expected == 0) {
+      send(context, Frame.UNREACHED, 0, Payload.ofLongs(Frame.number(lane)));
+    }
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    secure = PeerHandshakes.isSecure(context.channel());
+    context.channel().config().setWriteBufferWaterMark(UNREAD);
+    var _ =
+        context
+            .executor()
+            .schedule(() -> closeStranger(context), HELLO_MAX.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void closeStranger(ChannelHandlerContext context) {
+    if (from == 0 && !context.isRemoved()) {
+      var _ = context.close();
+    }
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
+    RaftMeasures.OfPeer peer = measured;
+    if (peer != null) {
+      peer.received(Integer.BYTES + frame.readableBytes());
+    }
+    if (from != 0 && !admitted()) {
+      var _ = context.close();
+      return;
+    }
+    boolean application =
+        from != 0 && frame.isReadable() && frame.getByte(frame.readerIndex()) == Frame.CALL;
+    if (!application) {
+      call(context, frame);
+      return;
+    }
+    ByteBuf kept = frame.retain();
+    asked.execute(() -> {
+      try {
+        call(context, kept);
+      } catch (RuntimeException e) {
+        exceptionCaught(context, e);
+      } finally {
+        kept.release();
+      }
+    });
+  }
+
+  private boolean admitted() {
+    return secure || shared.links().admitsPlain();
+  }
+
+  private void call(ChannelHandlerContext context, ByteBuf frame) {
+    byte kind = frame.readByte();
+    long call = frame.readLong();
+    if (from == 0) {
+      greet(context, kind, call, frame);
+      return;
+    }
+    answer(context, call, handle(context, kind, call, frame));
+  }
+
+  private void answer(
+      ChannelHandlerContext context, long call, @Nullable CompletableFuture<Payload> reply) {
+    if (reply != null) {
+      var _ =
+          reply.whenComplete((body, thrown) -> {
+            if (thrown != null) {
+              send(context, Frame.ERROR, call, PeerError.of(thrown).payload());
+            } else if (body.size() > Frame.bodyBytesMax(shared.frameBytesMax())) {
+              sendInParts(context, call, body);
+            } else {
+              send(context, Frame.REPLY, call, body);
+            }
+          });
+    }
+  }
+
+  private @Nullable CompletableFuture<Payload> handle(
+      ChannelHandlerContext context, byte kind, long call, ByteBuf body) {
+    try {
+      return shared
+          .service()
+          .call(kind, from, body, () -> send(context, Frame.REFUSED, call, Payload.EMPTY));
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      unreadable();
+      return CompletableFuture.failedFuture(e);
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void unreadable() {
+    RaftMeasures.OfPeer peer = measured;
+    if (peer != null) {
+      peer.receiveFailed();
+    }
+  }
+
+  private void greet(ChannelHandlerContext context, byte kind, long call, ByteBuf body) {
+    if (kind == Frame.DISCOVER
+        && body.readableBytes() >= Long.BYTES
+        && body.readLong() == Frame.MAGIC) {
+      answer(context, call, handle(context, kind, call, body));
+      return;
+    }
+    boolean callsBack = kind == Frame.CALL_BACK && expected == 0;
+    if ((kind != Frame.HELLO && !callsBack)
+        || body.readableBytes() < (callsBack ? 5 : 4) * Long.BYTES
+        || body.readLong() != Frame.MAGIC) {
+      LOG.atWarn()
+          .addKeyValue("connection", context.channel())
+          .log("another program connected to the port for members");
+      var _ = context.close();
+      return;
+    }
+    long cluster = body.readLong();
+    long caller = body.readLong();
+    long called = body.readLong();
+    long clusterId = shared.config().clusterId();
+    long memberId = shared.config().memberId();
+    boolean known = caller != 0 && (expected == 0 || caller == expected);
+    if (cluster != clusterId || called != memberId || !known) {
+      refuse(
+          context,
+          call,
+          "refused a member of another cluster or address",
+          "member %016x of cluster %016x is here, not %016x of cluster %016x"
+              .formatted(memberId, clusterId, called, cluster));
+    } else if (!admitted()) {
+      refuse(
+          context,
+          call,
+          "refused a member without TLS",
+          "all members' peer URLs need TLS, and this connection has none");
+    } else if (!callsBack) {
+      from = caller;
+      measured = shared.measures().of(caller);
+      shared.links().heard(caller);
+      send(context, Frame.REPLY, call, Payload.EMPTY);
+    } else if (!shared
+        .links()
+        .calledBack(caller, Frame.lane(body.readLong()), context.channel(), this)) {
+      var _ = context.close();
+    }
+  }
+
+  private void refuse(ChannelHandlerContext context, long call, String event, String why) {
+    LOG.atWarn().addKeyValue("error", why).log(event);
+    send(context, Frame.ERROR, call, new PeerError(PeerError.Code.REFUSED, why).payload());
+    var _ = context.close();
+  }
+
+  private void send(ChannelHandlerContext context, byte kind, long call, Payload body) {
+    if (context.channel().isActive()) {
+      ByteBuf frame = Frame.encode(context.alloc(), kind, call, body);
+      RaftMeasures.OfPeer peer = measured;
+      if (peer != null) {
+        peer.sent(frame.readableBytes());
+      }
+      var _ = context.writeAndFlush(frame, context.voidPromise());
+    }
+  }
+
+  /** Sends a reply in parts, because the other side refuses larger frames. */
+  private void sendInParts(ChannelHandlerContext context, long call, Payload body) {
+    ByteBuf whole = Unpooled.buffer(body.size());
+    body.write(whole);
+    int max = Frame.bodyBytesMax(shared.frameBytesMax());
+    context
+        .channel()
+        .eventLoop()
+        .execute(() -> {
+          while (whole.isReadable()) {
+            int size = Math.min(max, whole.readableBytes());
+            ByteBuffer part = whole.nioBuffer(whole.readerIndex(), size);
+            whole.skipBytes(size);
+            byte kind = whole.isReadable() ? Frame.PART : Frame.REPLY;
+            send(context, kind, call, Payload.ofBytes(part));
+          }
+        });
+  }
+
+  /** Stops to read calls while the caller doesn't read its replies. */
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    context.channel().config().setAutoRead(context.channel().isWritable());
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (!(cause instanceof IOException)) {
+      unreadable();
+    }
+    // PeerTls logs handshakes.
+    if (!(cause.getCause() instanceof SSLHandshakeException)) {
+      LOG.atWarn()
+          .addKeyValue("connection", context.channel())
+          .addKeyValue("error", cause.toString())
+          .log("a connection from another member failed");
+    }
+    var _ = context.close();
+  }
+}

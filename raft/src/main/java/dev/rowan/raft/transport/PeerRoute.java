@@ -1,0 +1,259 @@
+package dev.rowan.raft.transport;
+
+import dev.rowan.raft.PeerAddress;
+import dev.rowan.raft.RaftConfig;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connections to one other member. Any thread; nothing waits.
+ *
+ * <pre>
+ * an address fails         the next one is dialled at once, until each has been tried
+ * the addresses change     a working connection stays until a new address answers: the member
+ *                          may move only at its next start
+ * the member is not there  it is asked to call back, if it has a connection to this member. The
+ *                          connection that it then opens is used like one that was dialled
+ * </pre>
+ */
+final class PeerRoute {
+  /** Election timeouts between attempts to replace a connection to an unlisted address. */
+  private static final int REPLACE_AFTER_ELECTIONS = 10;
+
+  /** The use of a connection. Heartbeats would wait behind large messages. */
+  enum Lane {
+    SMALL,
+    LARGE
+  }
+
+  /** The connection of a lane. Written under the route's lock. */
+  private static final class Slot {
+    volatile @Nullable PeerLink link;
+
+    /** The member's addresses at the last attempt; empty if the next one needs no pause. */
+    List<PeerAddress> dialled = List.of();
+
+    long dialledNanos;
+
+    boolean works() {
+      PeerLink now = link;
+      return now != null && now.works();
+    }
+  }
+
+  private final long peerId;
+  private final RaftConfig config;
+  private final PeerLinks links;
+  private final PeerThreads threads;
+  private final Slot small = new Slot();
+  private final Slot large = new Slot();
+
+  /** The addresses at which the last attempt found no listener. */
+  private final Set<PeerAddress> refused = new HashSet<>();
+
+  private volatile String place;
+
+  /** Counts up to the next address when one fails. */
+  private int turn;
+
+  private boolean closed;
+
+  PeerRoute(long peerId, String place, RaftConfig config, PeerLinks links, PeerThreads threads) {
+    this.peerId = peerId;
+    this.place = place;
+    this.config = config;
+    this.links = links;
+    this.threads = threads;
+  }
+
+  String place() {
+    return place;
+  }
+
+  void place(String now) {
+    place = now;
+  }
+
+  List<PeerAddress> addresses() {
+    return config.directory().addresses(peerId, place, links.listensSecurely());
+  }
+
+  private Slot slot(Lane lane) {
+    return lane == Lane.SMALL ? small : large;
+  }
+
+  /** The lane's connection; null if the last attempt failed a moment ago. */
+  @Nullable PeerLink link(Lane lane) {
+    PeerLink link = slot(lane).link;
+    List<PeerAddress> addresses = addresses();
+    if (link == null || !link.isOpen() || !link.leadsTo(addresses)) {
+      link = renewed(lane, addresses);
+    }
+    return link != null && link.isOpen() ? link : null;
+  }
+
+  private synchronized @Nullable PeerLink renewed(Lane lane, List<PeerAddress> addresses) {
+    Slot slot = slot(lane);
+    PeerLink link = slot.link;
+    if (link != null && link.isPlainCallBack() && !links.admitsPlain()) {
+      link.end();
+      slot.link = null;
+    }
+    Duration pause =
+        link != null && link.isOpen()
+            ? config.timing().election().multipliedBy(REPLACE_AFTER_ELECTIONS)
+            : config.timing().heartbeat();
+    if (!addresses.equals(slot.dialled)
+        || System.nanoTime() - slot.dialledNanos >= pause.toNanos()) {
+      dial(lane, addresses.size());
+    }
+    return slot.link;
+  }
+
+  /**
+   * @param attempts most addresses to try
+   */
+  private void dial(Lane lane, int attempts) {
+    if (closed) {
+      return;
+    }
+    Slot slot = slot(lane);
+    slot.dialled = addresses();
+    slot.dialledNanos = System.nanoTime();
+    PeerAddress address = next();
+    PeerLink made = links.dial(peerId, address, config.timing().election()).shared();
+    if (!slot.works()) {
+      use(slot, made);
+    }
+    made.whenGreeted(greeted -> dialled(lane, address, made, greeted, attempts - 1));
+  }
+
+  /** The address to dial now. */
+  synchronized PeerAddress next() {
+    List<PeerAddress> addresses = addresses();
+    return addresses.get(Math.floorMod(turn, addresses.size()));
+  }
+
+  private synchronized void dialled(
+      Lane lane, PeerAddress address, PeerLink made, boolean greeted, int attemptsLeft) {
+    Slot slot = slot(lane);
+    note(address, made, greeted);
+    if (greeted && closed) {
+      made.end();
+    } else if (greeted) {
+      use(slot, made);
+    } else {
+      boolean current = made.equals(slot.link);
+      if (current) {
+        links.askToCallBack(peerId, lane);
+      }
+      if (attemptsLeft > 0 && (current || slot.works())) {
+        dial(lane, attemptsLeft);
+      }
+    }
+  }
+
+  private synchronized void note(PeerAddress address, PeerLink made, boolean greeted) {
+    if (!greeted && address.equals(next())) {
+      turn++;
+    }
+    if (made.nobodyListens()) {
+      refused.add(address);
+    } else if (greeted) {
+      refused.clear();
+    } else {
+      refused.remove(address);
+    }
+  }
+
+  /** The calls of a replaced connection still get their replies. */
+  private void use(Slot slot, PeerLink link) {
+    PeerLink old = slot.link;
+    slot.link = link;
+    if (old == null || old.equals(link)) {
+      return;
+    }
+    if (old.works()) {
+      long millis = config.timing().proposal().toMillis();
+      var _ = threads.raft().schedule(old::end, millis, TimeUnit.MILLISECONDS);
+    } else {
+      old.end();
+    }
+  }
+
+  /**
+   * A connection for a transfer, which the caller closes. It is the lane for large messages if the
+   * member isn't at its addresses.
+   */
+  synchronized PeerLink fresh(Duration greetingMax) {
+    PeerLink shared = large.link;
+    if (shared != null
+        && shared.works()
+        && !shared.leadsTo(addresses())
+        && link(Lane.LARGE) != null) {
+      return shared;
+    }
+    PeerAddress address = next();
+    PeerLink made = links.dial(peerId, address, greetingMax);
+    made.whenGreeted(greeted -> {
+      note(address, made, greeted);
+      if (!greeted && !large.works()) {
+        links.askToCallBack(peerId, Lane.LARGE);
+      }
+    });
+    return made;
+  }
+
+  /** Takes a connection that the member opened. Returns false if the lane has one that works. */
+  synchronized boolean calledBack(Lane lane, Supplier<PeerLink> link) {
+    Slot slot = slot(lane);
+    if (closed || slot.works()) {
+      return false;
+    }
+    refused.clear();
+    slot.dialled = addresses();
+    slot.dialledNanos = System.nanoTime();
+    use(slot, link.get().shared());
+    if (lane == Lane.SMALL && !large.works()) {
+      links.askToCallBack(peerId, Lane.LARGE);
+    }
+    return true;
+  }
+
+  /** Lets the next call skip the pause after a failed attempt. */
+  synchronized void heard() {
+    refused.clear();
+    for (Slot slot : List.of(small, large)) {
+      PeerLink link = slot.link;
+      if (link == null || !link.isOpen()) {
+        slot.dialled = List.of();
+      }
+    }
+  }
+
+  /** Whether the last attempt at each address was refused. */
+  synchronized boolean nobodyListens() {
+    return !small.works() && refused.containsAll(addresses());
+  }
+
+  /** Why the lane has no connection. */
+  String failure(Lane lane) {
+    PeerLink link = slot(lane).link;
+    return link == null ? "not connected yet" : link.failure();
+  }
+
+  synchronized void close() {
+    closed = true;
+    for (Slot slot : List.of(small, large)) {
+      PeerLink link = slot.link;
+      if (link != null) {
+        link.end();
+      }
+    }
+  }
+}
