@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -12,9 +13,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, each of which gets four megabytes in a second. */
+/** Three members, each of which gets two megabytes in a second. */
 class SlowNetworkTest {
-  private static final long BYTES_PER_SECOND = 4_000_000;
+  private static final long BYTES_PER_SECOND = 2_000_000;
 
   @TempDir Path folder;
   private final List<TcpProxy> ways = new ArrayList<>();
@@ -22,7 +23,11 @@ class SlowNetworkTest {
 
   @BeforeEach
   void open() throws Exception {
-    cluster = new Cluster(folder);
+    cluster =
+        new Cluster(folder)
+            .timing(
+                new RaftConfig.Timing(
+                    Duration.ofMillis(50), Duration.ofSeconds(1), Cluster.PATIENCE));
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
       TcpProxy way = new TcpProxy(listen);
@@ -43,7 +48,7 @@ class SlowNetworkTest {
     }
   }
 
-  /** It travels for two seconds. An election begins after half a second without a heartbeat. */
+  /** It travels for four seconds. An election begins after three without a heartbeat, at most. */
   @Test
   void aLargeEntryDeposesNoLeader() throws Exception {
     long term = cluster.write("before").term();

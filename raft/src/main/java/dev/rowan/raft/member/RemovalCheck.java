@@ -75,8 +75,10 @@ final class RemovalCheck {
         .anyMatch(peer -> peer.id() == leadership.memberId());
   }
 
-  /** Whether this member's own log shows its removal. Ratis then closes itself. */
+  /** Whether this member's own log has begun its removal. Ratis then closes itself. */
   boolean leftLog() {
-    return wasMember && !leadership.member();
+    return wasMember
+        && leadership.members().peers().stream()
+            .noneMatch(peer -> peer.id() == leadership.memberId());
   }
 }
