@@ -34,8 +34,9 @@ final class Pods implements AutoCloseable {
   private static final String CONTAINER_ADDRESS = "0.0.0.0";
   private static final Pattern VARIABLE = Pattern.compile("\\$\\(([A-Z_]+)\\)");
 
-  private final Rendered workload;
-  private final Container container;
+  private final Map<String, String> secret = secret();
+  private Rendered workload;
+  private Container container;
   private final List<Pod> pods;
   private final List<Server> servers = new ArrayList<>();
 
@@ -77,12 +78,10 @@ final class Pods implements AutoCloseable {
   static Pods start(Rendered workload) throws IOException {
     Pods started = new Pods(workload);
     try {
-      Map<String, String> secret = secret();
       for (Pod pod : started.pods) {
-        started.servers.add(started.launch(pod, secret));
+        started.servers.add(started.launch(pod));
       }
-      // Not by its log, whose level may have been rendered higher.
-      await().atMost(START_MAX).pollInterval(POLL).until(started::ready);
+      started.awaitReady();
     } catch (IOException | RuntimeException | Error e) {
       started.close();
       throw e;
@@ -90,7 +89,52 @@ final class Pods implements AutoCloseable {
     return started;
   }
 
-  private Server launch(Pod pod, Map<String, String> secret) throws IOException {
+  /** Waits for the readiness probes. The log's level may have been rendered too high for that. */
+  void awaitReady() {
+    await().atMost(START_MAX).pollInterval(POLL).until(this::ready);
+  }
+
+  /** Applies a changed workload: starts the pods that are down, or else restarts one at a time. */
+  void update(Rendered changed) throws IOException {
+    workload = changed;
+    container = new Container(changed);
+    boolean rolling = servers.stream().allMatch(server -> server.process().isAlive());
+    for (int i = pods.size() - 1; i >= 0; i--) {
+      restart(i);
+      if (rolling) {
+        awaitReady();
+      }
+    }
+    awaitReady();
+  }
+
+  /** Stops a pod if it runs, and starts it with its volume. Returns at once. */
+  void restart(int ordinal) throws IOException {
+    servers.get(ordinal).process().terminate();
+    servers.set(ordinal, launch(pods.get(ordinal)));
+  }
+
+  List<Server> servers() {
+    return servers;
+  }
+
+  /** The folder of a StatefulSet's volume. */
+  Path volume(int ordinal) {
+    return pods.get(ordinal).folder().resolve("data");
+  }
+
+  /** Replaces the pods' host names and ports in a text with those of this machine. */
+  String withLocalHosts(String text) {
+    String here = text;
+    for (String port : List.of("2379", "2380", "2381")) {
+      for (Pod each : pods) {
+        here = here.replace(host(each) + ":" + port, each.of(port));
+      }
+    }
+    return here;
+  }
+
+  private Server launch(Pod pod) throws IOException {
     Map<String, Path> mounts = container.mounts(pod.folder(), secret);
     Map<String, String> variables =
         container.variables(
@@ -121,10 +165,8 @@ final class Pods implements AutoCloseable {
       here =
           here.replace(CONTAINER_ADDRESS + ":" + port, self.of(port))
               .replace("127.0.0.1:" + port, self.of(port));
-      for (Pod each : pods) {
-        here = here.replace(host(each) + ":" + port, each.of(port));
-      }
     }
+    here = withLocalHosts(here);
     for (Map.Entry<String, Path> mount : mounts.entrySet()) {
       here = here.replace("=" + mount.getKey() + "/", "=" + mount.getValue() + "/");
     }

@@ -140,8 +140,7 @@ class PagesIT {
     try (PageShell shell = new PageShell("quorum")) {
       String printed = shell.run(blocks("docs/quorum.md"));
 
-      assertThat(printed).contains("grown\nyes\n");
-      assertThat(printed.lines().filter("greeting"::equals)).hasSize(2);
+      assertThat(printed).contains("IS LEADER", "OK\n");
     }
   }
 

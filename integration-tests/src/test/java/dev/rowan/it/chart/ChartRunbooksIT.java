@@ -1,0 +1,191 @@
+package dev.rowan.it.chart;
+
+import static com.google.common.collect.MoreCollectors.onlyElement;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import dev.rowan.harness.Exec;
+import dev.rowan.it.Client;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Launcher;
+import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.mvccpb.KeyValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Follows the quorum's runbooks in the chart's README, with the flags that Helm renders. The test
+ * stands in for Kubernetes: it does to its {@link Pods} what each command of kubectl would do.
+ */
+final class ChartRunbooksIT {
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
+  private static final Pattern SET = Pattern.compile("--set (\\S+)");
+  private static final Pattern ORDINAL = Pattern.compile("(?:rowan|restore)-(\\d)");
+
+  private final Path folder = Server.newFolder("chart-operator");
+  private final List<String> values = new ArrayList<>();
+  private final List<KeyValue> written = new ArrayList<>();
+  private final Pods pods;
+
+  /** Kubernetes deletes a claimed volume together with its pod. */
+  private final Set<Integer> deletedClaims = new HashSet<>();
+
+  /** The pod that etcdctl reaches. */
+  private int forwarded = 2;
+
+  private String listed = "";
+  private String cluster = "";
+
+  ChartRunbooksIT() throws IOException {
+    pods = Pods.start(statefulSet());
+  }
+
+  @AfterEach
+  void stopAll() {
+    pods.close();
+  }
+
+  @Test
+  void everyRunbookEndsWithThreeMembersAndAllData() throws IOException {
+    assertWhole();
+    follow("After the first start");
+    assertWhole();
+
+    loseVolume(1);
+    pods.restart(1);
+    assertThat(pods.servers().get(1).process().awaitExit()).isEqualTo(1);
+    follow("Replace a member");
+    assertWhole();
+
+    loseVolume(1);
+    loseVolume(2);
+    follow("If the majority is lost");
+    follow("Restore a snapshot");
+    assertWhole();
+  }
+
+  private void loseVolume(int ordinal) throws IOException {
+    pods.servers().get(ordinal).process().kill();
+    MoreFiles.deleteDirectoryContents(pods.volume(ordinal), RecursiveDeleteOption.ALLOW_INSECURE);
+  }
+
+  private Rendered statefulSet() {
+    return Chart.one(
+        Chart.render("quorum-values.yaml", values.toArray(String[]::new)), "StatefulSet");
+  }
+
+  /** Runs the blocks between this bold beginning of a paragraph and the next one. */
+  private void follow(String title) throws IOException {
+    String page = Files.readString(Chart.FOLDER.resolve("README.md"));
+    int start = page.indexOf("\n**" + title);
+    String section = page.substring(start, page.indexOf("\n**", start + 1));
+    for (String block : BLOCK.matcher(section).results().map(each -> each.group(1)).toList()) {
+      String joined = block.replace("\\\n", " ").replace("&&\n", "&& ");
+      // The page shows the restore of one member, for all.
+      for (int i = 0; i < (block.contains("restore-0") ? 3 : 1); i++) {
+        for (String line : joined.replaceAll("(rowan|restore)-0", "$1-" + i).lines().toList()) {
+          run(line.replace("NAMESPACE", Chart.NAMESPACE).replace("TOKEN", "restored-1"));
+        }
+      }
+    }
+  }
+
+  private void run(String line) throws IOException {
+    if (line.startsWith("etcdctl ")) {
+      listed = shell(line.endsWith(" ID") ? line.replace("ID", id("rowan-1")) : line, folder);
+    } else if (line.startsWith("helm upgrade rowan charts/rowan --reset-then-reuse-values ")) {
+      SET.matcher(line).results().forEach(set -> values.add(set.group(1)));
+      pods.update(statefulSet());
+    } else {
+      kubectl(line.replaceFirst("^kubectl ", ""));
+    }
+  }
+
+  private void kubectl(String line) throws IOException {
+    if (line.startsWith("port-forward pod/")) {
+      forwarded = ordinal(line);
+    } else if (line.startsWith("delete pvc data-")) {
+      deletedClaims.add(ordinal(line));
+    } else if (line.startsWith("delete pod rowan-")) {
+      if (deletedClaims.remove(ordinal(line))) {
+        loseVolume(ordinal(line));
+      }
+      pods.restart(ordinal(line));
+      pods.awaitReady();
+    } else if (line.startsWith("get statefulset rowan ")) {
+      cluster =
+          new Container(statefulSet())
+              .flags().stream()
+                  .filter(flag -> flag.startsWith("--initial-cluster="))
+                  .map(flag -> flag.substring(flag.indexOf('=') + 1))
+                  .collect(onlyElement());
+    } else if (line.equals("scale statefulset/rowan --replicas=0")) {
+      pods.servers().forEach(server -> server.process().terminate());
+    } else if (line.startsWith("exec ")) {
+      String command =
+          line.substring(line.indexOf(" -- ") + 4)
+              .replace("CLUSTER", cluster)
+              .replace("< ", "< " + folder + "/");
+      shell(command, pods.volume(ordinal(line)));
+    } else {
+      assertThat(line).as("a command without a stand-in").startsWith("delete pod restore-");
+    }
+  }
+
+  private static int ordinal(String line) {
+    Matcher name = ORDINAL.matcher(line);
+    assertThat(name.find()).as(line).isTrue();
+    return Integer.parseInt(name.group(1));
+  }
+
+  private String id(String member) {
+    return listed
+        .lines()
+        .filter(line -> line.contains(", " + member + ", "))
+        .map(line -> line.substring(0, line.indexOf(',')))
+        .collect(onlyElement());
+  }
+
+  private String shell(String command, Path directory) {
+    ProcessBuilder shell =
+        new ProcessBuilder("sh", "-c", pods.withLocalHosts(command)).directory(directory.toFile());
+    String programs =
+        GoBinaries.path(GoProgram.ETCDCTL).getParent() + ":" + Launcher.script().getParent();
+    shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
+    shell
+        .environment()
+        .put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + pods.servers().get(forwarded).port());
+    // The machine of the tests is busy.
+    shell.environment().put("ETCDCTL_COMMAND_TIMEOUT", "30s");
+    shell.environment().put("ETCDCTL_DIAL_TIMEOUT", "30s");
+    return Exec.output(shell);
+  }
+
+  /** Asserts that the quorum has three started members, and that each has all keys and adds one. */
+  private void assertWhole() {
+    for (Server server : pods.servers()) {
+      try (Client client = server.client()) {
+        assertThat(client.kv().range(Requests.all().build()).getKvsList())
+            .containsExactlyInAnyOrderElementsOf(written);
+        String key = "key-" + written.size();
+        client.kv().put(Requests.put(key, "value").build());
+        written.add(client.kv().range(Requests.get(key).build()).getKvs(0));
+      }
+    }
+    assertThat(shell("etcdctl member list", folder).lines())
+        .hasSize(3)
+        .allMatch(line -> line.contains(", started, rowan-"));
+  }
+}

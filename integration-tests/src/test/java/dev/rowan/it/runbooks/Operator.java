@@ -1,0 +1,159 @@
+package dev.rowan.it.runbooks;
+
+import static com.google.common.collect.MoreCollectors.onlyElement;
+import static java.util.stream.Collectors.joining;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Exec;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Server;
+import dev.rowan.it.runbooks.Runbooks.Row;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Does what a row of a runbook says, and nothing else. A command that fails ends the test.
+ *
+ * <p>The operator stops the members of the second cell. Then it follows the third cell at each of
+ * them, or at the members that the cell names first: "On b, then c:".
+ */
+final class Operator {
+  private static final Pattern PLACE = Pattern.compile("^On ([^:]+):");
+  private static final Pattern INSTRUCTION =
+      Pattern.compile(
+          "(?<wait>Wait for )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
+              + "|(?<file>[Ww]rite the file)|(?<printed>set the printed variables)");
+
+  private final Runbooks runbooks;
+  private final List<Machine> machines;
+  private final Path folder = Server.newFolder("operator");
+  private final Set<Row> followed = new HashSet<>();
+
+  /** The output of the last command. */
+  private String printed = "";
+
+  Operator(Runbooks runbooks, List<Machine> machines) {
+    this.runbooks = runbooks;
+    this.machines = machines;
+  }
+
+  Set<Row> followed() {
+    return followed;
+  }
+
+  /** Follows all rows of a runbook. */
+  void follow(String runbook) throws IOException {
+    for (Row row : runbooks.of(runbook)) {
+      follow(row);
+    }
+  }
+
+  void follow(Row row) throws IOException {
+    followed.add(row);
+    if (row.stop().startsWith("each member in turn")) {
+      for (Machine machine : row.stop().endsWith("the leader last") ? leaderLast() : machines) {
+        machine.stop();
+        run(row, machine);
+      }
+      return;
+    }
+    List<Machine> stopped = named(row.stop());
+    stopped.forEach(Machine::stop);
+    Matcher place = PLACE.matcher(row.run());
+    List<Machine> places = place.find() ? named(place.group(1)) : stopped;
+    if (places.isEmpty()) {
+      places = machines.subList(0, 1);
+    }
+    // What the operator waits for needs all of them.
+    String[] parts = row.run().split("(?=Wait for `)", 2);
+    for (String part : parts) {
+      for (Machine machine : places) {
+        run(part, machine);
+      }
+    }
+  }
+
+  private List<Machine> named(String text) {
+    List<String> words = List.of(text.split("\\W+", -1));
+    return machines.stream().filter(machine -> words.contains(machine.name())).toList();
+  }
+
+  private List<Machine> leaderLast() {
+    Server leader = Server.leader(machines.stream().map(Machine::server).toList());
+    return machines.stream()
+        .sorted(Comparator.comparing(machine -> machine.server().equals(leader)))
+        .toList();
+  }
+
+  private void run(Row row, Machine machine) throws IOException {
+    followed.add(row);
+    run(row.run(), machine);
+  }
+
+  private void run(String text, Machine machine) throws IOException {
+    for (MatchResult each : INSTRUCTION.matcher(text).results().toList()) {
+      if (each.group("runbook") != null) {
+        for (Row row : runbooks.of(each.group("runbook"))) {
+          run(row, machine);
+        }
+      } else if (each.group("file") != null) {
+        machine.write(runbooks.file());
+      } else if (each.group("printed") != null) {
+        printed.lines().filter(line -> line.startsWith("ETCD_")).forEach(machine::set);
+      } else if (each.group("wait") != null) {
+        await().ignoreExceptions().untilAsserted(() -> shell(each.group("code")));
+      } else {
+        execute(each.group("code"), machine);
+      }
+    }
+  }
+
+  private void execute(String code, Machine machine) throws IOException {
+    if (code.startsWith("ETCD_")) {
+      machine.set(code);
+    } else if (code.equals("systemctl start rowan")) {
+      machine.start().awaitReady();
+    } else if (code.equals("systemctl start --no-block rowan")) {
+      machine.start();
+    } else if (code.contains("systemctl")) {
+      throw new IllegalArgumentException("the test has no stand-in for " + code);
+    } else {
+      printed = shell(machine.here(code.contains(" ID") ? code.replace("ID", id(machine)) : code));
+    }
+  }
+
+  private String id(Machine machine) {
+    return shell("etcdctl member list")
+        .lines()
+        .filter(line -> line.contains(", " + machine.name() + ", "))
+        .map(line -> line.substring(0, line.indexOf(',')))
+        .collect(onlyElement());
+  }
+
+  /** Runs a command that must succeed, with etcdctl pointed at the members that run. */
+  String shell(String command) {
+    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(folder.toFile());
+    String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
+    shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
+    shell.environment().put("ETCDCTL_ENDPOINTS", endpoints());
+    // The machine of the tests is busy.
+    shell.environment().put("ETCDCTL_COMMAND_TIMEOUT", "30s");
+    shell.environment().put("ETCDCTL_DIAL_TIMEOUT", "30s");
+    return Exec.output(shell);
+  }
+
+  private String endpoints() {
+    return machines.stream()
+        .filter(Machine::runs)
+        .map(machine -> machine.here("http://IP:2379"))
+        .collect(joining(","));
+  }
+}

@@ -1,0 +1,59 @@
+package dev.rowan.it.runbooks;
+
+import static com.google.common.collect.MoreCollectors.onlyElement;
+
+import com.google.common.base.Splitter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The section "Runbooks" of docs/quorum.md.
+ *
+ * @param file the variables that every member has
+ * @param rows the rows of all its tables
+ */
+record Runbooks(List<String> file, List<Row> rows) {
+  /**
+   * @param runbook the anchor of the table's heading
+   */
+  record Row(String runbook, String see, String stop, String run) {}
+
+  static Runbooks read() throws IOException {
+    List<String> section =
+        Files.readAllLines(Path.of("../docs/quorum.md")).stream()
+            .dropWhile(line -> !line.equals("## Runbooks"))
+            .skip(1)
+            .takeWhile(line -> !line.startsWith("## "))
+            .toList();
+    List<Row> rows = new ArrayList<>();
+    String runbook = "";
+    for (String line : section) {
+      if (line.startsWith("### ")) {
+        runbook = line.substring(4).toLowerCase(Locale.ROOT).replace("'", "").replace(' ', '-');
+      } else if (line.startsWith("| ") && !line.startsWith("| what you see |")) {
+        List<String> cells = Splitter.on('|').trimResults().splitToList(line);
+        rows.add(new Row(runbook, cells.get(1), cells.get(2), cells.get(3)));
+      }
+    }
+    return new Runbooks(section.stream().filter(line -> line.startsWith("ETCD_")).toList(), rows);
+  }
+
+  /** Returns the rows of a runbook that have commands. */
+  List<Row> of(String runbook) {
+    return steps().stream().filter(row -> row.runbook.equals(runbook)).toList();
+  }
+
+  /** Returns the row of a runbook whose first cell has these words. */
+  Row row(String runbook, String see) {
+    return of(runbook).stream().filter(row -> row.see.contains(see)).collect(onlyElement());
+  }
+
+  /** Returns the rows that have commands. */
+  List<Row> steps() {
+    return rows.stream().filter(row -> row.run.matches(".*(`|\\]\\(#|rite the file).*")).toList();
+  }
+}

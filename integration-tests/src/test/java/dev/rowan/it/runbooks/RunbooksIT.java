@@ -1,0 +1,170 @@
+package dev.rowan.it.runbooks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Client;
+import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.tls.Authority;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** One store goes through all runbooks. The test causes each failure, and the page repairs it. */
+final class RunbooksIT {
+  private static final String REPLACE = "replace-a-lost-member";
+
+  private final Path credentials = Server.newFolder("credentials");
+  private final Machine a = new Machine("a", "10.0.0.1", credentials);
+  private final Machine b = new Machine("b", "10.0.0.2", credentials);
+  private final Machine c = new Machine("c", "10.0.0.3", credentials);
+  private final List<Machine> machines = List.of(a, b, c);
+  private final Runbooks runbooks;
+  private final Operator operator;
+
+  /** The keys that every member must have, with their revisions. */
+  private final List<KeyValue> written = new ArrayList<>();
+
+  RunbooksIT() throws IOException {
+    runbooks = Runbooks.read();
+    operator = new Operator(runbooks, machines);
+  }
+
+  @AfterEach
+  void stopAll() {
+    machines.forEach(Machine::close);
+  }
+
+  @Test
+  void everyRunbookEndsWithThreeMembersAndAllData() throws IOException {
+    oneServerGrows();
+    aMemberIsDown();
+    aMemberHasADamagedLog();
+    theMajorityIsLost();
+    allMembersAreLost();
+    aMemberMoves();
+    theMembersChangeToTls();
+    operator.follow("upgrade");
+    assertWhole();
+
+    assertThat(operator.followed()).containsExactlyInAnyOrderElementsOf(runbooks.steps());
+  }
+
+  private void oneServerGrows() throws IOException {
+    a.write(
+        Files.readAllLines(Path.of("../docs/install.md")).stream()
+            .filter(line -> line.matches("ETCD_\\w+_CLIENT_URLS=.*"))
+            .toList());
+    a.start().awaitReady();
+    write();
+    assertThatThrownBy(
+            () -> operator.shell(b.here("etcdctl member add b --peer-urls=http://IP:2380")))
+        .hasMessageContaining("--initial-cluster");
+
+    operator.follow("from-one-member-to-three");
+    assertWhole();
+  }
+
+  private void aMemberIsDown() throws IOException {
+    c.server().process().kill();
+
+    operator.follow(runbooks.row(REPLACE, "its data is whole"));
+    assertWhole();
+  }
+
+  private void aMemberHasADamagedLog() throws IOException {
+    c.server().process().kill();
+    Path file;
+    try (Stream<Path> files = Files.walk(c.data().resolve("raft/log"))) {
+      file =
+          files
+              .filter(each -> each.toString().contains("/log_"))
+              .sorted()
+              .findFirst()
+              .orElseThrow();
+    }
+    try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "rw")) {
+      log.seek(16);
+      log.writeBytes("damaged");
+    }
+    ServerProcess refused = c.start();
+    assertThat(refused.awaitExit()).isEqualTo(1);
+    assertThat(refused.log()).contains(String.valueOf(file.getFileName()));
+
+    operator.follow(runbooks.row(REPLACE, "a damaged file"));
+    assertWhole();
+  }
+
+  private void theMajorityIsLost() throws IOException {
+    b.server().process().kill();
+    c.server().process().kill();
+
+    operator.follow("when-the-majority-is-lost-for-good");
+    assertWhole();
+  }
+
+  /** The backup is the one of the last survivor, so it lacks the last write. */
+  private void allMembersAreLost() throws IOException {
+    machines.forEach(machine -> machine.server().process().kill());
+    written.removeLast();
+
+    operator.follow("backup-and-restore");
+    assertWhole();
+  }
+
+  private void aMemberMoves() throws IOException {
+    c.server().process().kill();
+    c.moveTo("10.0.0.9");
+
+    operator.follow("change-a-members-address");
+    assertWhole();
+  }
+
+  private void theMembersChangeToTls() throws IOException {
+    Authority authority = new Authority();
+    Path certificate = Authority.write(credentials, "member", authority.server()).getFirst();
+    Files.move(certificate, credentials.resolve("member.crt"));
+    Files.move(authority.writeRoot(credentials), credentials.resolve("peers-ca.crt"));
+
+    operator.follow("change-to-tls");
+    assertWhole();
+    for (Machine machine : machines) {
+      assertThat(operator.shell("etcdctl member list")).contains(machine.here("https://IP:2380"));
+    }
+  }
+
+  /** Asserts that the quorum has three started members, which have all keys and take a write. */
+  private void assertWhole() {
+    for (Machine machine : machines) {
+      try (Client client = machine.server().client()) {
+        assertThat(client.kv().range(Requests.all().build()).getKvsList())
+            .as("keys at %s", machine.name())
+            .containsExactlyInAnyOrderElementsOf(written);
+      }
+    }
+    String members = operator.shell("etcdctl member list");
+    assertThat(members.lines()).hasSize(3);
+    for (Machine machine : machines) {
+      assertThat(members)
+          .containsPattern(machine.here("started, NAME, https?://IP:2380, http://IP:2379, false"));
+    }
+    write();
+  }
+
+  private void write() {
+    String key = "key-" + written.size();
+    try (Client client = a.server().client()) {
+      client.kv().put(Requests.put(key, "value").build());
+      written.add(client.kv().range(Requests.get(key).build()).getKvs(0));
+    }
+  }
+}
