@@ -76,7 +76,7 @@ public record SurvivorGate(
 
     private void runAlone() {
       if (decided.compareAndSet(false, true)) {
-        LOG.warn("the quorum has no leader; a maintenance call uses this member's own copy");
+        LOG.warn("without a leader, a maintenance call uses this member's own copy");
         executor.execute(read::run);
       }
     }
