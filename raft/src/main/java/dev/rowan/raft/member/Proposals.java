@@ -10,6 +10,7 @@ import dev.rowan.raft.ratis.Intake;
 import dev.rowan.raft.ratis.Leadership;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
@@ -186,7 +187,7 @@ final class Proposals implements AutoCloseable {
   }
 
   private void failWaiting(Predicate<Proposal> due) {
-    for (Proposal proposal : waiting) {
+    for (Proposal proposal : List.copyOf(waiting)) {
       if (due.test(proposal) && waiting.remove(proposal)) {
         proposal.outcome.completeExceptionally(notAppended());
       }
