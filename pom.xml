@@ -77,7 +77,12 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <!-- Unit tests that need MariaDB, root, Go, a failover or Linux' loopback addresses. -->
-    <unit.tests.full>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/HostAddressesTest,**/packaging/*Test</unit.tests.full>
+    <unit.tests.programs>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/HostAddressesTest,**/packaging/*Test</unit.tests.programs>
+    <!-- Unit tests that wait while databases and members fail, fill up or change. -->
+    <unit.tests.postgres>**/PostgresOwnershipTest,**/PostgresRestartTest,**/PostgresSpaceTest,**/PostgresStandbyTest,**/PostgresTimeoutsTest,**/PostgresUpkeepTest</unit.tests.postgres>
+    <unit.tests.raft>**/raft/CrashTest,**/BadDayTest,**/EarlyElectionTest,**/LateCopyTest,**/MovingMembersTest,**/RaftMeasuresTest,**/SlowNetworkTest,**/SlowSnapshotTest,**/SnapshotRoomTest</unit.tests.raft>
+    <unit.tests.quorum>**/QuorumLogTest,**/QuorumMembersTest,**/QuorumStoreTest</unit.tests.quorum>
+    <unit.tests.full>${unit.tests.programs},${unit.tests.postgres},${unit.tests.raft},${unit.tests.quorum}</unit.tests.full>
     <!-- Integration tests that need only a JDK and Maven Central. -->
     <integration.tests.quick>**/SqliteConformanceIT,**/PostgresConformanceIT,**/QuorumConformanceIT,**/SqliteHttpConformanceIT,**/SqliteCrashIT,**/SqliteLinearizabilityIT</integration.tests.quick>
     <!-- The tests of a plain verify. The profiles choose others. -->

@@ -10,4 +10,10 @@ final class PostgresConformanceIT extends ConformanceContract {
   protected Server startSubject(String... flags) {
     return Rowan.over(PostgresServer.shared().newDatabase(), flags);
   }
+
+  /** {@link PostgresFreshConformanceIT} has them. */
+  @Override
+  protected boolean withFreshStores() {
+    return false;
+  }
 }

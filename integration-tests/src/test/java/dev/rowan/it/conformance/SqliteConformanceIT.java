@@ -9,4 +9,10 @@ final class SqliteConformanceIT extends ConformanceContract {
   protected Server startSubject(String... flags) {
     return Rowan.over(Rowan.newFile(), flags);
   }
+
+  /** {@link SqliteFreshConformanceIT} has them. */
+  @Override
+  protected boolean withFreshStores() {
+    return false;
+  }
 }
