@@ -127,11 +127,13 @@ class RaftMemberTest {
       assertThat(applied).doesNotHaveDuplicates();
       for (int i = 0; i < texts.size(); i++) {
         assertThat(proposed.get(i)).isDone();
-        if (proposed.get(i).isCompletedExceptionally()) {
+        if (!proposed.get(i).isCompletedExceptionally()) {
+          assertThat(applied).contains(texts.get(i));
+        } else if (proposed.get(i).exceptionNow() instanceof RaftException.Stopped) {
+          assertThat(applied).doesNotContain(texts.get(i));
+        } else {
           assertThat(proposed.get(i).exceptionNow())
               .isInstanceOf(RaftException.UnknownOutcome.class);
-        } else {
-          assertThat(applied).contains(texts.get(i));
         }
       }
     }

@@ -146,8 +146,10 @@ final class Applier implements AutoCloseable {
   }
 
   /** Replaces the state with a later one. If that fails, the next start installs the file. */
-  void install(ReceivedState snapshot) {
+  void install(ReceivedState snapshot, LogEntryProto members) {
     run(() -> {
+      // Ratis may have overwritten them with those of an entry that it applied meanwhile.
+      files.keepMembers(members);
       machine.install(snapshot.file(), snapshot.position());
       applied = snapshot.position();
       events.installed();

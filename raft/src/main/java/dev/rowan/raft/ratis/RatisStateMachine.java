@@ -175,7 +175,7 @@ final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void reinitialize() {
     ReceivedState snapshot = Objects.requireNonNull(taken);
-    applier.install(snapshot);
+    applier.install(snapshot, Objects.requireNonNull(members.get(snapshot.position().index())));
     advance(snapshot.position());
     state = LifeCycle.State.RUNNING;
     taken = null;
