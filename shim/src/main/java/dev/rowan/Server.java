@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -143,6 +144,12 @@ public final class Server implements AutoCloseable {
     if (quorum != null) {
       // This runs first at a stop, so that the next leader takes over calls that still run.
       part(quorum::handOver);
+    }
+    if (instance.members != null) {
+      // As in etcd, a member is ready once it counts as started: installers then add the next one.
+      CompletableFuture.anyOf(instance.members.published(), stopAsked, removed)
+          .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
+          .join();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.it.quorum;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
@@ -253,6 +254,12 @@ public final class QuorumGroup implements AutoCloseable {
             .map(member -> nameOf(member, place) + "=" + member.getPeerURLs(0))
             .collect(Collectors.joining(","));
     start(place, "--initial-cluster=" + cluster, "--initial-cluster-state=existing").awaitReady();
+    try (Client client = member(at).client()) {
+      var list = MemberListRequest.newBuilder().setLinearizable(true).build();
+      assertThat(client.cluster().memberList(list).getMembersList())
+          .as("a ready member counts as started")
+          .anyMatch(one -> one.getName().equals("m" + place));
+    }
   }
 
   private static String nameOf(Member member, int place) {

@@ -4,6 +4,7 @@ import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ final class MemberAnnouncer {
   private final Membership membership;
   private final MemberRequests requests;
   private final ScheduledExecutorService timer;
+  private final CompletableFuture<Void> published = new CompletableFuture<>();
   private boolean underWay;
 
   MemberAnnouncer(
@@ -37,14 +39,24 @@ final class MemberAnnouncer {
   }
 
   void start(BiConsumer<Duration, Runnable> every) {
+    timer.execute(this::check);
     every.accept(PERIOD, this::check);
+  }
+
+  /** Completed once the list has this member's name and client URLs. Any thread. */
+  CompletableFuture<Void> published() {
+    return published;
   }
 
   private void check() {
     MemberList members = membership.view();
     Member known = members.begun() ? members.member(options.memberId()) : null;
     List<String> urls = options.clientUrls().get();
-    if (underWay || known == null || published(known, urls)) {
+    if (underWay || known == null) {
+      return;
+    }
+    if (isCurrent(known, urls)) {
+      published.complete(null);
       return;
     }
     Member self =
@@ -63,12 +75,14 @@ final class MemberAnnouncer {
 
   private void end(@Nullable Throwable thrown) {
     underWay = false;
-    if (thrown != null) {
+    if (thrown == null) {
+      published.complete(null);
+    } else {
       log.atDebug().setCause(thrown).log("this member's client URLs aren't published yet");
     }
   }
 
-  private boolean published(Member known, List<String> urls) {
+  private boolean isCurrent(Member known, List<String> urls) {
     return known.getName().equals(options.name()) && known.getClientUrlsList().equals(urls);
   }
 }

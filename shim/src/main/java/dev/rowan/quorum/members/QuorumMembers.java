@@ -134,6 +134,11 @@ public final class QuorumMembers {
     every.accept(options.election(), leaderRequirement::check);
   }
 
+  /** Completed once the other members count this one as started. */
+  public CompletableFuture<Void> published() {
+    return announcer.published();
+  }
+
   /** The leader, for Status, the metrics and the HTTP pages. */
   public Leadership leadership() {
     return leadership;
