@@ -75,18 +75,35 @@ final class MemberDamageIT {
   }
 
   @Test
-  void entryThatAPowerCutTookIsGivenByTheOthers() throws Exception {
+  void entryThatAPowerCutToreIsGivenByTheOthers() throws Exception {
     try (QuorumGroup group = QuorumGroup.started(3)) {
       int torn = away(group);
       Path segment = newestSegment(group, torn);
-      try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
-        channel.truncate(end(segment) - 100);
-      }
+      // The length of an entry of 500 bytes, and a fifth of the entry.
+      byte[] part = new byte[102];
+      Arrays.fill(part, (byte) 'v');
+      part[0] = (byte) 0xF4;
+      part[1] = 0x03;
+      overwrite(segment, Files.size(segment), part);
 
       group.start(torn).awaitReady();
 
       group.put(torn, "after", "1");
       group.awaitSame();
+    }
+  }
+
+  /** A power cut can't take an applied entry, because the entry was on disk before. */
+  @Test
+  void lossOfAnAppliedEntryIsNamed() throws Exception {
+    try (QuorumGroup group = QuorumGroup.started(3)) {
+      int damaged = away(group);
+      Path segment = newestSegment(group, damaged);
+      try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+        channel.truncate(end(segment) - 100);
+      }
+
+      assertThat(refusal(group, damaged)).contains("which was applied", WHAT_TO_DO);
     }
   }
 
