@@ -18,7 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class Listener implements AutoCloseable {
   private static final int CALL_SECONDS_MAX = 60;
 
-  private record Offer(SSLContext context, CompletableFuture<String> verdict) {}
+  /** A certificate for the next caller, and that caller's verdict. */
+  record Offer(SSLContext context, CompletableFuture<String> verdict) {
+    /** The time counts from here: the first start of a server also trains its class cache. */
+    String awaitVerdict() throws Exception {
+      return verdict.get(CALL_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+  }
 
   private final ServerSocket socket;
   private volatile @Nullable Offer offer;
@@ -33,10 +39,10 @@ final class Listener implements AutoCloseable {
   }
 
   /** Presents a certificate to the next caller. "In" means that it completes the handshake. */
-  CompletableFuture<String> offer(SSLContext context) {
+  Offer offer(SSLContext context) {
     var next = new Offer(context, new CompletableFuture<>());
     offer = next;
-    return next.verdict().orTimeout(CALL_SECONDS_MAX, TimeUnit.SECONDS);
+    return next;
   }
 
   private void accept() {

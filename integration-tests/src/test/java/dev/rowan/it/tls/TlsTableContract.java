@@ -21,7 +21,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -150,31 +149,31 @@ abstract class TlsTableContract {
   void dialledMembers() throws Exception {
     List<Row<Names.Dialled>> named = Names.dialled();
     List<Listener> listeners = new ArrayList<>();
-    List<CompletableFuture<String>> verdicts = new ArrayList<>();
+    List<Listener.Offer> offers = new ArrayList<>();
     var others = new StringBuilder(",absent=https://elsewhere.example:" + Ports.free());
     for (Row<Names.Dialled> row : named) {
       Listener listener = listen();
-      verdicts.add(listener.offer(context(row.input().certificate())));
-      others.append(",n" + verdicts.size() + "=" + listener.url(row.input().host()));
+      offers.add(listener.offer(context(row.input().certificate())));
+      others.append(",n" + offers.size() + "=" + listener.url(row.input().host()));
     }
     // Several, because a member waits before it dials one again.
-    while (listeners.size() < 8) {
+    while (listeners.size() < 24) {
       listeners.add(listen());
       others.append(",c" + listeners.size() + "=" + listeners.getLast().url("127.0.0.1"));
     }
     // A member that gave up a slow handshake would seem to reject the certificate.
     ServerProcess server = start(others.toString(), "--election-timeout=10000");
     for (int i = 0; i < named.size(); i++) {
-      note("host", named.get(i), "member dials", DIALLED, verdicts.get(i).get());
+      note("host", named.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
     }
     for (int first = 0; first < CHAINS.rows.size(); first += listeners.size()) {
       var rows = CHAINS.rows.stream().skip(first).limit(listeners.size()).toList();
-      verdicts.clear();
+      offers.clear();
       for (Row<Issued> row : rows) {
-        verdicts.add(listeners.get(verdicts.size()).offer(row.input().context(folder)));
+        offers.add(listeners.get(offers.size()).offer(row.input().context(folder)));
       }
       for (int i = 0; i < rows.size(); i++) {
-        note("chain", rows.get(i), "member dials", DIALLED, verdicts.get(i).get());
+        note("chain", rows.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
       }
     }
     if (rowan) {
@@ -196,17 +195,17 @@ abstract class TlsTableContract {
     for (int i = 0; i < CHAINS.rows.size(); i += STRIDE) {
       Row<Issued> row = CHAINS.rows.get(i);
       try (var listener = new Listener()) {
-        var verdict = listener.offer(row.input().context(folder));
+        var offer = listener.offer(row.input().context(folder));
         try (var _ = connect(listener.url("127.0.0.1"))) {
-          note("chain", row, "command", DIALLED, verdict.get());
+          note("chain", row, "command", DIALLED, offer.awaitVerdict());
         }
       }
     }
     for (Row<Names.Dialled> row : Names.dialled().subList(0, COMMANDS)) {
       Listener listener = listen();
-      var verdict = listener.offer(context(row.input().certificate()));
+      var offer = listener.offer(context(row.input().certificate()));
       try (var _ = run(client(listener.url(row.input().host())))) {
-        note("host", row, "command", DIALLED, verdict.get());
+        note("host", row, "command", DIALLED, offer.awaitVerdict());
       }
     }
   }
