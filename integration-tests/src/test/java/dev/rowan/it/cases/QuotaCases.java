@@ -146,7 +146,9 @@ public final class QuotaCases {
     outcome(s, "fits", () -> s.unary(KVGrpc.getTxnMethod(), then(twenty).build()));
     fill(s);
     disarm(s);
-    PutRequest withoutKey = large("", 1);
+    // Larger than the put that filled the store, whose next measurement may be a little lower.
+    ByteString larger = noise(1).concat(noise(2).substring(0, PUT_BYTES * 2 / 5));
+    PutRequest withoutKey = put("", "").setValue(larger).build();
     outcome(s, "put without key", () -> s.unary(KVGrpc.getPutMethod(), withoutKey));
     alarms(s);
     disarm(s);
