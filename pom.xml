@@ -19,6 +19,7 @@
     <module>proto</module>
     <module>migrations</module>
     <module>integration-tests/harness</module>
+    <module>shim/pem</module>
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
@@ -143,6 +144,11 @@
       <dependency>
         <groupId>dev.rowan</groupId>
         <artifactId>rowan-migrations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rowan</groupId>
+        <artifactId>rowan-pem</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

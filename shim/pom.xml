@@ -168,14 +168,14 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <excludes>
-          <exclude>dev/rowan/http/console/</exclude>
+          <exclude>dev/rowan/api/http/console/</exclude>
         </excludes>
       </resource>
       <resource>
         <!-- Scripts, in which ${…} is their own. -->
         <directory>src/main/resources</directory>
         <includes>
-          <include>dev/rowan/http/console/</include>
+          <include>dev/rowan/api/http/console/</include>
         </includes>
       </resource>
     </resources>
@@ -187,7 +187,7 @@
           <archive>
             <addMavenDescriptor>false</addMavenDescriptor>
             <manifest>
-              <mainClass>dev.rowan.Main</mainClass>
+              <mainClass>dev.rowan.cli.Main</mainClass>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
               <!-- Without it, a snapshot from a repository would be looked for under its timestamp. -->
@@ -207,8 +207,8 @@
             </goals>
             <configuration>
               <includes>
-                <include>dev/rowan/NotifySocket*.class</include>
-                <include>dev/rowan/tls/Authority*.class</include>
+                <include>dev/rowan/cli/NotifySocket*.class</include>
+                <include>dev/rowan/net/tls/Authority*.class</include>
               </includes>
             </configuration>
           </execution>

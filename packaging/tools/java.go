@@ -32,7 +32,7 @@ func command(more, cluster string, terminal bool, args []string) []string {
 		"-Dorg.sqlite.lib.path="+home+"/lib/native",
 		"-Djava.library.path="+home+"/lib/native",
 		"-Drowan.terminal="+word,
-		"-cp", home+"/lib/rowan.jar", "dev.rowan.Main")
+		"-cp", home+"/lib/rowan.jar", "dev.rowan.cli.Main")
 	return append(command, args...)
 }
 

@@ -56,7 +56,7 @@ func TestTheServerIsStartedWithItsOwnFlagsLast(t *testing.T) {
 	got := strings.Join(command("-Xmx1g -Xlog", "", true, []string{"--name", "a"}), " ")
 	want := "/opt/rowan/runtime/bin/java @/opt/rowan/lib/jvm.options -Xmx1g -Xlog" +
 		" -Dorg.sqlite.lib.path=/opt/rowan/lib/native -Djava.library.path=/opt/rowan/lib/native" +
-		" -Drowan.terminal=true -cp /opt/rowan/lib/rowan.jar dev.rowan.Main --name a"
+		" -Drowan.terminal=true -cp /opt/rowan/lib/rowan.jar dev.rowan.cli.Main --name a"
 	if got != want {
 		t.Fatal(got)
 	}

@@ -1,6 +1,6 @@
 // Command kubetypes prints how kube-apiserver stores the kinds of Kubernetes' API, from the Go types of its modules.
 //
-//	kubetypes             # the table that Rowan decodes with: shim/src/main/resources/dev/rowan/kubernetes/types.txt
+//	kubetypes             # the table that Rowan decodes with: shim/src/main/resources/dev/rowan/base/kubernetes/types.txt
 //	kubetypes -samples    # objects of every kind, as stored and as kubectl prints them, to check the decoder with
 //
 // After a change of Kubernetes' version in go.mod, write the table again. Its format is in table.go.

@@ -40,7 +40,7 @@ launch() {
   # A script that is renamed to kine, or linked by that name, replaces kine. Without its flags and its
   # default database, an empty store would begin next to kine's.
   if [ "${0##*/}" = kine ]; then set -- kine "$@"; fi
-  set -- -Drowan.terminal=$terminal -cp "$jar" dev.rowan.Main "$@"
+  set -- -Drowan.terminal=$terminal -cp "$jar" dev.rowan.cli.Main "$@"
   if [ -d "$sqlite" ]; then
     set -- -Dorg.sqlite.lib.path="$sqlite" -Djava.library.path="$native" "$@"
   fi

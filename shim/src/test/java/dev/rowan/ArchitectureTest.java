@@ -17,14 +17,18 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.rowan.commit.LogPoller;
-import dev.rowan.commit.ReadGate;
-import dev.rowan.commit.Sequencer;
+import dev.rowan.cli.Main;
+import dev.rowan.cli.Systemd;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.grpc.EventLoops;
-import dev.rowan.tls.TlsContexts;
-import dev.rowan.watch.WatchHub;
+import dev.rowan.net.grpc.EventLoops;
+import dev.rowan.net.tls.TlsContexts;
+import dev.rowan.server.Server;
+import dev.rowan.server.Threads;
+import dev.rowan.store.commit.LogPoller;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.watch.WatchHub;
 import io.grpc.stub.AbstractBlockingStub;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
@@ -60,7 +64,7 @@ class ArchitectureTest {
 
   /** It trains the class cache and isn't part of a server. */
   private static final DescribedPredicate<JavaClass> OF_WARMUP =
-      resideInAPackage("dev.rowan.warmup");
+      resideInAPackage("dev.rowan.cli.warmup");
 
   /** Lines of a source file, above which it is to be taken apart. */
   private static final int LINES_MAX = 400;
@@ -138,7 +142,7 @@ class ArchitectureTest {
   @Test
   void onlyTracingKnowsOpenTelemetry() {
     noClasses()
-        .that(not(resideInAPackage("dev.rowan.tracing")))
+        .that(not(resideInAPackage("dev.rowan.telemetry.tracing")))
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
@@ -204,17 +208,17 @@ class ArchitectureTest {
         .that()
         .resideOutsideOfPackages(
             "dev.rowan",
-            "dev.rowan.apply",
-            "dev.rowan.cluster",
-            "dev.rowan.commit",
+            "dev.rowan.store.apply",
+            "dev.rowan.store.cluster",
+            "dev.rowan.store.commit",
             "dev.rowan.dialects..",
-            "dev.rowan.history",
-            "dev.rowan.inspect",
-            "dev.rowan.maintenance",
-            "dev.rowan.transfer",
+            "dev.rowan.store.history",
+            "dev.rowan.cli.inspect",
+            "dev.rowan.store.maintenance",
+            "dev.rowan.backup.transfer",
             "dev.rowan.quorum",
-            "dev.rowan.resources",
-            "dev.rowan.snapshot")
+            "dev.rowan.store.resources",
+            "dev.rowan.backup.snapshot")
         .should()
         .callMethodWhere(
             describe(
@@ -231,7 +235,10 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideInAnyPackage(
-            "dev.rowan.access", "dev.rowan.http", "dev.rowan.quorum.members", "dev.rowan.rpc")
+            "dev.rowan.api.access",
+            "dev.rowan.api.http",
+            "dev.rowan.quorum.members",
+            "dev.rowan.api.rpc")
         .or(describe("run on event loops", ArchitectureTest::runsOnEventLoops))
         .should()
         .callMethodWhere(describe("a thread waits", ArchitectureTest::waits))

@@ -2,7 +2,7 @@ package dev.rowan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -19,6 +19,7 @@ final class Sources {
           "dialects",
           "raft",
           "shim",
+          "shim/pem",
           "packaging",
           "integration-tests",
           "integration-tests/harness");
@@ -56,7 +57,7 @@ final class Sources {
     return name.substring(0, name.length() - ".java".length());
   }
 
-  /** A source file's class with its package: {@code dev.rowan.commit.Sequencer}. */
+  /** A source file's class with its package: {@code dev.rowan.store.commit.Sequencer}. */
   static String qualifiedName(Path source) {
     String path = source.toString();
     String inFolder = path.substring(path.indexOf("/java/") + "/java/".length());

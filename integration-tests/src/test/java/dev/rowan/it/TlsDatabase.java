@@ -3,7 +3,7 @@ package dev.rowan.it;
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
 import java.util.List;

@@ -93,7 +93,7 @@ record Distribution(Path folder) {
   private void manual(Inputs inputs) throws IOException, InterruptedException {
     String java = folder.resolve("runtime/bin/java").toString();
     String help =
-        Command.run(folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.Main", "--help"));
+        Command.run(folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "--help"));
     String date = inputs.time().atZone(ZoneOffset.UTC).toLocalDate().toString();
     Path pages = Files.createDirectories(folder.resolve("share/man/man1"));
     Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));
@@ -135,7 +135,7 @@ record Distribution(Path folder) {
             "-Djava.library.path=" + natives,
             "-cp",
             jar(),
-            "dev.rowan.warmup.Warmup",
+            "dev.rowan.cli.warmup.Warmup",
             kind));
     if (!Files.exists(cache)) {
       throw new IOException("the JVM wrote no " + cache);

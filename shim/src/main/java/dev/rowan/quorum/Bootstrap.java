@@ -1,6 +1,6 @@
 package dev.rowan.quorum;
 
-import dev.rowan.etcd.StartException;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.raft.MemberIdentity;

@@ -1,8 +1,8 @@
 package dev.rowan.quorum;
 
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.etcd.StartException;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftStop;

@@ -1,7 +1,7 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.etcd.StartException;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.PeerAddress;

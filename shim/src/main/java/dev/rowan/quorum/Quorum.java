@@ -1,11 +1,9 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.commit.Sequencer;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.etcd.Identity;
-import dev.rowan.etcd.StartException;
-import dev.rowan.metrics.Metrics;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.quorum.forward.CommandRelay;
@@ -18,6 +16,8 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
 import dev.rowan.raft.member.RaftMembers;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

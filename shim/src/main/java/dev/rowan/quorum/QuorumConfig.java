@@ -1,6 +1,9 @@
 package dev.rowan.quorum;
 
-import dev.rowan.etcd.StartException;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.net.tls.LazyPeerContexts;
+import dev.rowan.net.tls.PeerContexts;
+import dev.rowan.net.tls.PeerTlsConfig;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
@@ -8,9 +11,6 @@ import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerDirectory;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.tls.LazyPeerContexts;
-import dev.rowan.tls.PeerContexts;
-import dev.rowan.tls.PeerTlsConfig;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.rowan.quorum;
 
-import dev.rowan.metrics.Metrics;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.raft.RaftMeasures;
 import dev.rowan.raft.RaftMeasures.OfPeer;
+import dev.rowan.telemetry.metrics.Metrics;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;

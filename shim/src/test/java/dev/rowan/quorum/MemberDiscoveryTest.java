@@ -3,7 +3,7 @@ package dev.rowan.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.etcd.StartException;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.raft.PeerAddress;
 import java.net.InetAddress;
 import java.net.ServerSocket;

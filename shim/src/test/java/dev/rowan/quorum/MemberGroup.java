@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.commit.ReadGate;
-import dev.rowan.etcd.Identity;
+import dev.rowan.base.etcd.Identity;
 import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.rowanpb.Member;
@@ -18,6 +17,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.member.RaftMembers;
+import dev.rowan.store.commit.ReadGate;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;

@@ -6,7 +6,7 @@ import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.URI;

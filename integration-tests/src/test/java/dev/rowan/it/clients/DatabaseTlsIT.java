@@ -8,7 +8,7 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.TlsDatabase;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package dev.rowan.it.clients;
 
 import com.google.gson.Gson;
 import com.google.protobuf.ByteString;
-import dev.rowan.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.KubernetesObject;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.it.GoProgram;
-import dev.rowan.kubernetes.KubernetesObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +24,7 @@ final class KubernetesTypesIT {
       assertThat(new String(table.readAllBytes(), StandardCharsets.UTF_8))
           .as(
               "in integration-tests/go: go run ./cmd/kubetypes >"
-                  + " ../../shim/src/main/resources/dev/rowan/kubernetes/types.txt")
+                  + " ../../shim/src/main/resources/dev/rowan/base/kubernetes/types.txt")
           .isEqualTo(kubetypes());
     }
   }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.Ports;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Server;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package dev.rowan.it.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.NotifySocket;
+import dev.rowan.cli.NotifySocket;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;

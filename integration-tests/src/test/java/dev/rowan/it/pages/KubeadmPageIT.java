@@ -10,7 +10,7 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.Program;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

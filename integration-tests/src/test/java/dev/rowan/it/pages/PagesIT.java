@@ -7,7 +7,7 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.tls.Authority;
+import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;

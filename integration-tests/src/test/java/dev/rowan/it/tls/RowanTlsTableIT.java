@@ -1,10 +1,10 @@
 package dev.rowan.it.tls;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.it.Launcher;
 import dev.rowan.raft.transport.Frame;
-import dev.rowan.transfer.LiveEtcd;
-import dev.rowan.transfer.LiveSource;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;

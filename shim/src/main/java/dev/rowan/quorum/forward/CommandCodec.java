@@ -3,13 +3,13 @@ package dev.rowan.quorum.forward;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.rowan.apply.Command;
-import dev.rowan.auth.AuthCommand;
-import dev.rowan.auth.Caller;
 import dev.rowan.proto.rowanpb.Downgrade;
 import dev.rowan.proto.rowanpb.Login;
 import dev.rowan.proto.rowanpb.RenewToken;
 import dev.rowan.proto.rowanpb.User;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.AuthCommand;
+import dev.rowan.store.auth.Caller;
 import java.util.Map;
 import java.util.stream.Collectors;
 

@@ -2,13 +2,13 @@ package dev.rowan.quorum.forward;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.apply.Command;
-import dev.rowan.auth.Caller;
-import dev.rowan.commit.Sequencer;
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Answer;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.Caller;
+import dev.rowan.store.commit.Sequencer;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package dev.rowan.quorum.forward;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.commit.Sequencer;
-import dev.rowan.etcd.Identity;
+import dev.rowan.base.etcd.Identity;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.PeerCalls;
+import dev.rowan.store.commit.Sequencer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

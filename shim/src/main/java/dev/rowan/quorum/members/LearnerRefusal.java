@@ -1,6 +1,6 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;

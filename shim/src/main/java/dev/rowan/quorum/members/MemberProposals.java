@@ -1,7 +1,7 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.etcd.EtcdError;
-import dev.rowan.etcd.EtcdException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.RaftException;

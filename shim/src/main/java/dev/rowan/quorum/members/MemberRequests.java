@@ -2,7 +2,7 @@ package dev.rowan.quorum.members;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.MemberAnswer;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
@@ -69,7 +69,7 @@ final class MemberRequests {
    * Requests a change.
    *
    * @return the members after the change, once this member has applied it. Fails with the {@link
-   *     dev.rowan.etcd.EtcdException} to answer
+   *     dev.rowan.base.etcd.EtcdException} to answer
    */
   CompletableFuture<Members> ask(MemberChange change) {
     long deadlineNanos = System.nanoTime() + options.requestTimeout().toNanos();

@@ -1,10 +1,8 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.cluster.PeerUrls;
-import dev.rowan.commit.ReadGate;
-import dev.rowan.etcd.EtcdError;
-import dev.rowan.etcd.EtcdException;
-import dev.rowan.etcd.Identity;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Identity;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
@@ -20,6 +18,8 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
+import dev.rowan.store.cluster.PeerUrls;
+import dev.rowan.store.commit.ReadGate;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.Collection;

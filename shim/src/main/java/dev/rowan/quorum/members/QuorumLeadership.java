@@ -1,12 +1,12 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.cluster.Leadership;
-import dev.rowan.etcd.EtcdError;
-import dev.rowan.etcd.EtcdException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStatus;
+import dev.rowan.store.cluster.Leadership;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;

@@ -2,12 +2,12 @@ package dev.rowan.quorum.members;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.cluster.Leadership;
-import dev.rowan.commit.ReadGate;
-import dev.rowan.etcd.Identity;
+import dev.rowan.base.etcd.Identity;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.commit.ReadGate;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;

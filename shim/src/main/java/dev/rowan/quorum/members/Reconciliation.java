@@ -1,13 +1,13 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.cluster.PeerUrls;
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.store.cluster.PeerUrls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

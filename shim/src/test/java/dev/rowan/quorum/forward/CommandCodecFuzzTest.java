@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.apply.Command;
-import dev.rowan.auth.Caller;
 import dev.rowan.fuzz.FuzzContract;
 import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.Caller;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import dev.rowan.apply.Command;
-import dev.rowan.auth.AuthCommand;
-import dev.rowan.auth.Caller;
 import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.AuthCommand;
+import dev.rowan.store.auth.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

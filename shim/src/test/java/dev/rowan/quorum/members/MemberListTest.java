@@ -3,7 +3,7 @@ package dev.rowan.quorum.members;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package dev.rowan.quorum.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.members.ReconfigurationCheck.Seen;

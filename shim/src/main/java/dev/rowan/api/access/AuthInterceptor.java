@@ -1,0 +1,228 @@
+package dev.rowan.api.access;
+
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.store.auth.AuthState;
+import dev.rowan.store.auth.Caller;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.index.KeyIndex;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import java.util.Iterator;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts the {@link Credentials} of a call into its context, and refuses the call if its {@link
+ * CallRule} does. Every server of etcd's services must use it, on the port and within the process.
+ * Safe for any thread. While auth is off, most calls cost one field read, and the others a look at
+ * their metadata.
+ *
+ * <p>Over a shared log, this instance may learn half a second late what others wrote. It catches up
+ * before it refuses a call, and before it allows one that nothing checks again. A member without a
+ * majority can't catch up: it decides about maintenance calls by its own copy.
+ */
+public final class AuthInterceptor {
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The token's header in requests to the JSON gateway. */
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String BEARER = "Bearer ";
+
+  /** Marks calls of a gateway, whose certificate doesn't identify its clients. */
+  private static final Metadata.Key<String> GATEWAY =
+      Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Authenticator authenticator;
+  private final KeyIndex index;
+  private final ReadGate gate;
+  private final @Nullable SurvivorGate survivor;
+  private final boolean certificatesNameUsers;
+
+  /**
+   * Makes the interceptor.
+   *
+   * @param gate lets a call wait until this instance has read what others wrote
+   * @param survivor null without a quorum
+   * @param certificatesNameUsers {@code --client-cert-auth}
+   */
+  public AuthInterceptor(
+      Authenticator authenticator,
+      KeyIndex index,
+      ReadGate gate,
+      @Nullable SurvivorGate survivor,
+      boolean certificatesNameUsers) {
+    this.authenticator = authenticator;
+    this.index = index;
+    this.gate = gate;
+    this.survivor = survivor;
+    this.certificatesNameUsers = certificatesNameUsers;
+  }
+
+  /** The same service, with each of its calls checked first. */
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    var guarded = ServerServiceDefinition.builder(service.getServiceDescriptor());
+    service.getMethods().forEach(method -> guarded.addMethod(guard(method)));
+    return guarded.build();
+  }
+
+  private <Q, R> ServerMethodDefinition<Q, R> guard(ServerMethodDefinition<Q, R> method) {
+    CallRule rule = CallRule.of(method.getMethodDescriptor().getFullMethodName());
+    ServerCallHandler<Q, R> next = method.getServerCallHandler();
+    boolean brief = brief(method.getMethodDescriptor());
+    return method.withServerCallHandler((call, headers) -> {
+      if (brief && authenticator.off()) {
+        return next.startCall(call, headers);
+      }
+      Credentials credentials = credentials(call, headers);
+      return new IncomingCall<>(rule, credentials, call, headers, next).start();
+    });
+  }
+
+  /** Whether a call ends soon. A long one may need its credentials after auth is switched on. */
+  private static boolean brief(MethodDescriptor<?, ?> method) {
+    return method.getType() == MethodType.UNARY
+        && String.valueOf(method.getServiceName()).startsWith("etcdserverpb.");
+  }
+
+  /** A call that is not handed to its service yet. */
+  private final class IncomingCall<Q, R> {
+    private final CallRule rule;
+    private final Credentials credentials;
+    private final ServerCall<Q, R> call;
+    private final Metadata headers;
+    private final ServerCallHandler<Q, R> next;
+
+    IncomingCall(
+        CallRule rule,
+        Credentials credentials,
+        ServerCall<Q, R> call,
+        Metadata headers,
+        ServerCallHandler<Q, R> next) {
+      this.rule = rule;
+      this.credentials = credentials;
+      this.call = call;
+      this.headers = headers;
+      this.next = next;
+    }
+
+    ServerCall.Listener<Q> start() {
+      boolean mustCatchUp =
+          (rule.checkedOnce() && authenticator.shared())
+              || authenticator.positionToKnow(credentials) > index.view().position();
+      return mustCatchUp ? authorizeWhenCurrent() : authorize(!authenticator.shared());
+    }
+
+    private ServerCall.Listener<Q> authorizeWhenCurrent() {
+      return AwaitedCall.start(this::await, call, () -> authorize(true));
+    }
+
+    private void await(ReadGate.Read read) {
+      if (survivor == null || rule != CallRule.ROOT_CHECKED_ONCE) {
+        gate.whenCurrent(read);
+        return;
+      }
+      // etcdctl gives the other calls only 5 s, and they promise no acknowledged write.
+      boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
+      survivor.whenCurrentOrAlone(snapshot ? SurvivorGate.SNAPSHOT_ELECTIONS : 1, read);
+    }
+
+    private ServerCall.Listener<Q> authorize(boolean current) {
+      try {
+        check(rule, credentials);
+      } catch (EtcdException refusal) {
+        if (!current) {
+          return authorizeWhenCurrent();
+        }
+        call.close(refusal.error().status(), new Metadata());
+        return new ServerCall.Listener<>() {};
+      }
+      ServerCall.Listener<Q> listener =
+          credentials == Credentials.NONE
+              ? next.startCall(call, headers)
+              : Contexts.interceptCall(credentials.inContext(), call, headers, next);
+      return rule == CallRule.ALARM ? new AlarmCall<>(listener, call, credentials) : listener;
+    }
+  }
+
+  private void check(CallRule rule, Credentials credentials) {
+    AuthState state = authenticator.state();
+    if (rule == CallRule.CHECKED_LATER || rule == CallRule.ALARM || !state.enabled()) {
+      return;
+    }
+    Caller caller = authenticator.caller(credentials);
+    if (rule == CallRule.USER) {
+      state.requireUser(caller);
+    } else {
+      state.requireRoot(caller);
+    }
+  }
+
+  /** A call of Alarm, whose rule depends on the request. */
+  private final class AlarmCall<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final ServerCall<Q, ?> call;
+    private final Credentials credentials;
+    private boolean refused;
+
+    AlarmCall(ServerCall.Listener<Q> listener, ServerCall<Q, ?> call, Credentials credentials) {
+      super(listener);
+      this.call = call;
+      this.credentials = credentials;
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      boolean lists = message instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.GET;
+      try {
+        check(lists ? CallRule.USER : CallRule.ROOT, credentials);
+      } catch (EtcdException refusal) {
+        refused = true;
+        call.close(refusal.error().status(), new Metadata());
+        return;
+      }
+      super.onMessage(message);
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!refused) {
+        super.onHalfClose();
+      }
+    }
+  }
+
+  private Credentials credentials(ServerCall<?, ?> call, Metadata headers) {
+    String token = first(headers, TOKEN);
+    if (token == null) {
+      token = first(headers, AUTHORIZATION);
+    }
+    if (token != null) {
+      return Credentials.ofToken(
+          token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+    }
+    SSLSession session =
+        certificatesNameUsers ? call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) : null;
+    if (session != null && !headers.containsKey(GATEWAY)) {
+      return Credentials.ofCertificate(session);
+    }
+    return ForwardedCredentials.in(headers);
+  }
+
+  private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
+    Iterable<String> values = headers.getAll(key);
+    Iterator<String> each = values == null ? null : values.iterator();
+    return each != null && each.hasNext() ? each.next() : null;
+  }
+}

@@ -1,0 +1,98 @@
+package dev.rowan.api.access;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Who may call a method, as far as that doesn't depend on keys (A-14). Methods that are missing
+ * from this table are for root only.
+ */
+enum CallRule {
+  /** Everybody, or the service decides by the request. */
+  CHECKED_LATER,
+  /** Any user. */
+  USER,
+  /** Users with the role root. The service checks it again, or does nothing. */
+  ROOT,
+  /** Users with the role root. Nothing checks it again. Served also without a majority. */
+  ROOT_CHECKED_ONCE,
+  /** Any user may list alarms. Changing them takes the role root. */
+  ALARM;
+
+  private static final Map<String, CallRule> BY_METHOD = new HashMap<>();
+
+  static {
+    table(
+        CHECKED_LATER,
+        "etcdserverpb.KV/",
+        List.of("Range", "RangeStream", "Put", "DeleteRange", "Txn"));
+    table(ROOT, "etcdserverpb.KV/", List.of("Compact"));
+    table(CHECKED_LATER, "etcdserverpb.Watch/", List.of("Watch"));
+    table(USER, "etcdserverpb.Lease/", List.of("LeaseGrant", "LeaseRevoke", "LeaseTimeToLive"));
+    table(CHECKED_LATER, "etcdserverpb.Lease/", List.of("LeaseKeepAlive", "LeaseLeases"));
+    table(USER, "etcdserverpb.Cluster/", List.of("MemberList"));
+    table(
+        ROOT,
+        "etcdserverpb.Cluster/",
+        List.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote"));
+    table(USER, "etcdserverpb.Maintenance/", List.of("Status"));
+    table(ALARM, "etcdserverpb.Maintenance/", List.of("Alarm"));
+    table(ROOT, "etcdserverpb.Maintenance/", List.of("MoveLeader", "Downgrade"));
+    table(
+        ROOT_CHECKED_ONCE,
+        "etcdserverpb.Maintenance/",
+        List.of("Defragment", "Hash", "HashKV", "Snapshot"));
+    table(
+        CHECKED_LATER,
+        "etcdserverpb.Auth/",
+        List.of("AuthStatus", "Authenticate", "UserGet", "RoleGet"));
+    table(
+        ROOT,
+        "etcdserverpb.Auth/",
+        List.of(
+            "AuthEnable",
+            "AuthDisable",
+            "UserAdd",
+            "UserList",
+            "UserDelete",
+            "UserChangePassword",
+            "UserGrantRole",
+            "UserRevokeRole",
+            "RoleAdd",
+            "RoleList",
+            "RoleDelete",
+            "RoleGrantPermission",
+            "RoleRevokePermission"));
+    table(CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
+    // These services call KV, Lease and Watch with their caller's credentials.
+    table(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
+    table(
+        CHECKED_LATER,
+        "v3electionpb.Election/",
+        List.of("Campaign", "Proclaim", "Leader", "Observe", "Resign"));
+  }
+
+  private static void table(CallRule rule, String service, List<String> methods) {
+    methods.forEach(method -> BY_METHOD.put(service + method, rule));
+  }
+
+  /**
+   * The rule of a method.
+   *
+   * @param method full name, such as {@code etcdserverpb.KV/Range}
+   */
+  static CallRule of(String method) {
+    return BY_METHOD.getOrDefault(method, ROOT);
+  }
+
+  /** Whether nothing checks the caller again, so that the first check needs the newest state. */
+  boolean checkedOnce() {
+    return this == ROOT_CHECKED_ONCE || this == ALARM;
+  }
+
+  /** All methods of the table. */
+  static Iterable<String> methods() {
+    return BY_METHOD.keySet();
+  }
+}

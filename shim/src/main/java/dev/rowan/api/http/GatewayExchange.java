@@ -1,0 +1,145 @@
+package dev.rowan.api.http;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.rowan.net.grpc.Limits;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A call of the gateway, from its request's side: makes messages of the JSON objects in the body
+ * and sends them. {@link GatewayReplies} is the other side. Runs on the connection's event loop,
+ * except that another thread parses large objects.
+ */
+abstract sealed class GatewayExchange implements Exchange permits MessageExchange, StreamExchange {
+  private static final Logger log = LoggerFactory.getLogger(GatewayExchange.class);
+
+  /** Bytes of JSON that an event loop parses itself, which takes some hundred microseconds. */
+  static final int IN_PLACE_BYTES_MAX = 64 * 1024;
+
+  final Gateway gateway;
+  final CallHeaders headers;
+  final Responder responder;
+  final JsonObjects objects;
+  final ClientCall<Message, Message> call;
+  final GatewayReplies replies;
+  private final MethodDescriptor<Message, Message> method;
+  private @Nullable ScheduledFuture<?> timeout;
+
+  GatewayExchange(
+      Gateway gateway,
+      MethodDescriptor<Message, Message> method,
+      CallHeaders headers,
+      Responder responder) {
+    this.gateway = gateway;
+    this.method = method;
+    this.headers = headers;
+    this.responder = responder;
+    objects = new JsonObjects(gateway.bodyBytesMax(), gateway.bodies());
+    call = gateway.channel().newCall(method, CallOptions.DEFAULT);
+    boolean lines = !method.getType().serverSendsOneMessage();
+    replies = new GatewayReplies(call, lines, responder, gateway, this);
+  }
+
+  /** Begins to serve a request whose body is still to come. */
+  static GatewayExchange start(
+      Gateway gateway,
+      MethodDescriptor<Message, Message> method,
+      CallHeaders headers,
+      Responder responder) {
+    GatewayExchange exchange =
+        method.getType().clientSendsOneMessage()
+            ? new MessageExchange(gateway, method, headers, responder)
+            : new StreamExchange(gateway, method, headers, responder);
+    if (headers.timeout() != null) {
+      exchange.timeout = exchange.failAfter(headers.timeout(), "context deadline exceeded");
+    }
+    return exchange;
+  }
+
+  final ScheduledFuture<?> failAfter(Duration time, String text) {
+    Status status = Status.DEADLINE_EXCEEDED.withDescription(text);
+    return responder
+        .loop()
+        .schedule(() -> replies.fail(status), time.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Passes an object's message to {@link #send}: at once, or later if the object is large. */
+  final void parse(ByteString json) throws StatusException {
+    if (json.size() <= IN_PLACE_BYTES_MAX) {
+      take(Json.parse(json, prototype()));
+    } else {
+      gateway.threads().execute(() -> gateway.bodies().read(() -> parseElsewhere(json)));
+    }
+  }
+
+  private void parseElsewhere(ByteString json) {
+    Runnable next;
+    try {
+      Message message = Json.parse(json, prototype());
+      next =
+          () -> {
+            take(message);
+            ready();
+          };
+    } catch (StatusException e) {
+      next = () -> replies.fail(e.getStatus());
+    } catch (RuntimeException | Error e) {
+      log.atError().setCause(e).log("a body could not be read");
+      next = () -> replies.fail(Status.INTERNAL.withDescription("rowan: internal error"));
+    }
+    responder.loop().execute(next);
+  }
+
+  private void take(Message message) {
+    int bytes = message.getSerializedSize();
+    if (bytes > gateway.messageBytesMax()) {
+      replies.fail(Limits.tooLarge(bytes, gateway.messageBytesMax()));
+    } else if (!replies.done()) {
+      send(message);
+    }
+  }
+
+  /** The message that a body without an object stands for. */
+  final Message prototype() {
+    return (Message) ((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype();
+  }
+
+  abstract void send(Message message);
+
+  /** The service takes another message. */
+  abstract void ready();
+
+  /** The answer is complete. The rest of the body, if there is any, is dropped. */
+  void answered() {
+    objects.clear();
+    cancel(timeout);
+  }
+
+  static void cancel(@Nullable ScheduledFuture<?> timer) {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+  }
+
+  @Override
+  public final void writable() {
+    replies.drain();
+  }
+
+  @Override
+  public final void gone() {
+    answered();
+    replies.abandon();
+  }
+}

@@ -1,0 +1,321 @@
+package dev.rowan.api.http;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.net.grpc.ClientPort;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An HTTP/1.1 connection. It answers its requests one after the other. While it answers one, it
+ * reads the head of the next, because only a connection that reads notices that its client is gone.
+ * Runs on the connection's event loop.
+ */
+final class HttpConnection extends ExchangeConnection {
+  private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
+
+  /** Time for the first request's head to arrive. */
+  static final Duration HEAD_MAX = Duration.ofSeconds(30);
+
+  /** Time between an answer and the next request's head. etcd's value. */
+  static final Duration IDLE_MAX = Duration.ofMinutes(5);
+
+  /** Time for a body to arrive, except a stream's. */
+  static final Duration BODY_MAX = Duration.ofSeconds(60);
+
+  /** Time for the rest of a body whose request is already answered. */
+  private static final Duration LINGER_MAX = Duration.ofSeconds(5);
+
+  /**
+   * How far the current request and its answer are. The answer of a stream begins while the body is
+   * still arriving. Any answer may, if it is an error.
+   *
+   * <pre>
+   *          head              last piece            answer begins             answer sent
+   * WAITING ─────► RECEIVING ────────────► RECEIVED ──────────────► ANSWERING ────────────► WAITING
+   *                    │                                                ▲
+   *                    │ answer begins            last piece            │
+   *                    └─────────────► STREAMING ───────────────────────┘
+   *                                        │ answer sent
+   *                                        ▼
+   *                                    LINGERING ──── last piece ────► closed
+   * </pre>
+   *
+   * <p>What is not HTTP is refused like a request whose body is still arriving, since nobody knows
+   * where the next request would begin. If an answer has begun, the connection is closed instead.
+   */
+  private enum State {
+    WAITING,
+    RECEIVING,
+    RECEIVED,
+    STREAMING,
+    ANSWERING,
+
+    /**
+     * Reads and drops the rest of the body. A connection that is closed with bytes unread may lose
+     * the answer on its way to the client.
+     */
+    LINGERING;
+
+    boolean answerBegun() {
+      return this == STREAMING || this == ANSWERING;
+    }
+  }
+
+  private final HttpPipeline pipeline;
+  private State state = State.WAITING;
+  private @Nullable ScheduledFuture<?> deadline;
+
+  /** The head of the next request, if it arrived before the answer was sent. */
+  private @Nullable HttpRequest next;
+
+  // Of the current request.
+  private HttpVersion version = HttpVersion.HTTP_1_1;
+  private @Nullable String readableFor;
+  private boolean keepAlive;
+
+  HttpConnection(HttpPipeline pipeline) {
+    this.pipeline = pipeline;
+  }
+
+  @Override
+  void open() {
+    closeAfter(HEAD_MAX);
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    cancelDeadline();
+  }
+
+  private void closeAfter(Duration time) {
+    cancelDeadline();
+    deadline = loop().schedule(this::close, time.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void cancelDeadline() {
+    if (deadline != null) {
+      deadline.cancel(false);
+      deadline = null;
+    }
+  }
+
+  private void close() {
+    var _ = context().close();
+  }
+
+  @Override
+  void received(Object message) {
+    if (state == State.LINGERING) {
+      if (message instanceof LastHttpContent) {
+        close();
+      } else {
+        more();
+      }
+    } else if (message instanceof HttpRequest request) {
+      if (state == State.WAITING) {
+        begin(request);
+      } else {
+        next = request;
+      }
+    } else if (message instanceof HttpContent content && exchange != null) {
+      body(content, exchange);
+    }
+  }
+
+  private void begin(HttpRequest request) {
+    if (request.decoderResult().isFailure()) {
+      refuse(request.decoderResult().cause());
+      return;
+    }
+    state = State.RECEIVING;
+    version = request.protocolVersion();
+    keepAlive = HttpUtil.isKeepAlive(request);
+    Route route = Route.of(pipeline.site(), request, context());
+    readableFor = route.readableFor();
+    exchange = route.exchange().apply(this);
+    if (route.endless()) {
+      cancelDeadline();
+    } else {
+      closeAfter(BODY_MAX);
+    }
+    if (HttpUtil.is100ContinueExpected(request)) {
+      var _ =
+          context()
+              .writeAndFlush(
+                  new DefaultFullHttpResponse(
+                      HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
+    }
+    more();
+  }
+
+  private void body(HttpContent content, Exchange current) {
+    if (content.decoderResult().isFailure()) {
+      refuse(content.decoderResult().cause());
+      return;
+    }
+    if (content.content().isReadable()) {
+      current.body(content.content());
+    } else {
+      more();
+    }
+    if (content instanceof LastHttpContent) {
+      bodyEnd(current);
+    }
+  }
+
+  private void bodyEnd(Exchange current) {
+    if (state == State.LINGERING) {
+      // The last piece itself was refused.
+      close();
+      return;
+    }
+    state = state == State.STREAMING ? State.ANSWERING : State.RECEIVED;
+    cancelDeadline();
+    current.bodyEnd();
+    more();
+  }
+
+  private void refuse(@Nullable Throwable cause) {
+    boolean tooLong =
+        cause instanceof TooLongHttpHeaderException || cause instanceof TooLongHttpLineException;
+    HttpResponseStatus status =
+        tooLong
+            ? HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
+            : HttpResponseStatus.BAD_REQUEST;
+    abandon();
+    if (state.answerBegun()) {
+      close();
+    } else {
+      readableFor = null;
+      whole(Answer.error(status, status.toString()));
+    }
+  }
+
+  @Override
+  public void whole(Answer answer) {
+    var response =
+        new DefaultFullHttpResponse(
+            HttpVersion.HTTP_1_1,
+            answer.status(),
+            Unpooled.wrappedBuffer(answer.body().asReadOnlyByteBuffer()));
+    HttpUtil.setContentLength(response, answer.body().size());
+    answer.headers().forEach(header -> response.headers().set(header.name(), header.value()));
+    beginAnswer(response);
+    send(response).addListener(this::sent);
+  }
+
+  @Override
+  public void line(ByteString json) {
+    if (!state.answerBegun()) {
+      beginLines(true);
+    }
+    var _ = send(new DefaultHttpContent(Gateway.line(json)));
+  }
+
+  @Override
+  public void end() {
+    if (!state.answerBegun()) {
+      beginLines(false);
+    }
+    context().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(this::sent);
+  }
+
+  private void beginLines(boolean any) {
+    var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+    if (any) {
+      Gateway.HEADERS.forEach(header -> response.headers().set(header.name(), header.value()));
+    }
+    if (version.equals(HttpVersion.HTTP_1_0)) {
+      // HTTP/1.0 has no chunks, so the end of the connection marks the end of the answer.
+      keepAlive = false;
+    } else {
+      HttpUtil.setTransferEncodingChunked(response, true);
+    }
+    beginAnswer(response);
+    var _ = context().write(response);
+  }
+
+  private void beginAnswer(HttpResponse response) {
+    state = state == State.RECEIVED ? State.ANSWERING : State.STREAMING;
+    keepAlive &= state == State.ANSWERING || HttpUtil.isTransferEncodingChunked(response);
+    keepAlive &= HttpUtil.isKeepAlive(response);
+    StandardHeaders.add(response.headers(), readableFor, keepAlive, version);
+  }
+
+  private void sent(Future<? super Void> written) {
+    exchange = null;
+    if (!written.isSuccess()) {
+      close();
+    } else if (state == State.STREAMING) {
+      linger();
+    } else if (!keepAlive) {
+      close();
+    } else {
+      nextRequest();
+    }
+  }
+
+  /** Shows the client the end of the answer, and reads what it still sends. */
+  private void linger() {
+    state = State.LINGERING;
+    closeAfter(LINGER_MAX);
+    boolean tls = context().pipeline().get(SslHandler.class) != null;
+    if (!tls && context().channel() instanceof DuplexChannel channel) {
+      var _ = channel.shutdownOutput();
+    }
+    more();
+  }
+
+  /** Serves the next request, which may be there already. */
+  private void nextRequest() {
+    state = State.WAITING;
+    closeAfter(IDLE_MAX);
+    HttpRequest request = next;
+    next = null;
+    if (request == null) {
+      more();
+    } else {
+      begin(request);
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event instanceof ClientPort.Drain) {
+      keepAlive = false;
+      if (exchange == null) {
+        close();
+      }
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    if (!(cause instanceof IOException)) {
+      log.atWarn().setCause(cause).log("an HTTP connection failed");
+    }
+    close();
+  }
+}

@@ -1,0 +1,119 @@
+package dev.rowan.api.http;
+
+import dev.rowan.api.access.Credentials;
+import dev.rowan.base.etcd.EtcdError;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which requests are allowed, and which web pages may read the answers (H-1, A-12). A set
+ * with {@code *} allows all.
+ *
+ * @param origins origins whose pages may call the gateway and read answers, next to the server's
+ *     own
+ * @param hosts host names under which a server without TLS may be called. This stops pages whose
+ *     own host name was made to resolve to the server's address
+ * @param certificatesAreUsers whether a client certificate's common name identifies a user. The
+ *     gateway does not support that, so it refuses requests that may rely on it
+ */
+public record HttpOrigins(
+    Set<String> origins, Set<String> hosts, BooleanSupplier certificatesAreUsers) {
+  private static final Pattern PORT = Pattern.compile(":[0-9]*$");
+
+  private static final Pattern DEFAULT_PORT =
+      Pattern.compile("^(http://.*):80$|^(https://.*):443$");
+
+  public HttpOrigins {
+    origins = origins.stream().map(HttpOrigins::normalized).collect(Collectors.toUnmodifiableSet());
+    hosts = Set.copyOf(hosts);
+  }
+
+  /** The answer to a request that is not allowed, or null. */
+  @Nullable Answer refusal(HttpRequest head, String path, @Nullable SSLSession tls) {
+    HttpHeaders headers = head.headers();
+    if (path.startsWith(Gateway.PREFIX)
+        && !head.method().equals(HttpMethod.OPTIONS)
+        && !allowsOrigin(headers, tls != null)) {
+      return Gateway.error(EtcdError.OTHER_ORIGIN.status());
+    }
+    if (tls == null) {
+      String host = host(headers);
+      return allows(hosts, host)
+          ? null
+          : Answer.error(
+              HttpResponseStatus.MISDIRECTED_REQUEST,
+              "the host \"" + host + "\" is not among those of --host-whitelist");
+    }
+    if (path.startsWith(Gateway.PREFIX) && certificatesAreUsers.getAsBoolean() && hasName(tls)) {
+      return Answer.error(
+          HttpResponseStatus.BAD_REQUEST,
+          "CommonName of client sending a request against gateway will be ignored and not used as"
+              + " expected");
+    }
+    return null;
+  }
+
+  /**
+   * Checks the page on whose behalf a browser calls. A browser sends a plain POST, and opens a
+   * WebSocket, without a preflight request, so response headers cannot stop them. Other clients
+   * send no origin.
+   */
+  private boolean allowsOrigin(HttpHeaders headers, boolean tls) {
+    String given = headers.get(HttpHeaderNames.ORIGIN);
+    if (given == null || allows(origins, normalized(given))) {
+      return true;
+    }
+    // The browser knows best, because a proxy may have changed the host and the scheme.
+    String site = headers.get("Sec-Fetch-Site");
+    if (site != null) {
+      return site.equals("same-origin");
+    }
+    String origin = normalized(given);
+    String host = headers.get(HttpHeaderNames.HOST, "");
+    // Without TLS here, a proxy may have ended it.
+    return origin.equals(normalized("https://" + host))
+        || (!tls && origin.equals(normalized("http://" + host)));
+  }
+
+  /** An origin as browsers write it: in lower case, and without its scheme's default port. */
+  private static String normalized(String origin) {
+    return DEFAULT_PORT.matcher(origin.toLowerCase(Locale.ROOT)).replaceFirst("$1$2");
+  }
+
+  private static String host(HttpHeaders headers) {
+    String host = headers.get(HttpHeaderNames.HOST, "");
+    boolean bareIpv6 = host.indexOf(':') != host.lastIndexOf(':') && !host.startsWith("[");
+    String name = bareIpv6 ? host : PORT.matcher(host).replaceFirst("");
+    return name.startsWith("[") && name.endsWith("]") && !name.equals(host)
+        ? name.substring(1, name.length() - 1)
+        : name;
+  }
+
+  private static boolean hasName(SSLSession tls) {
+    String name = Credentials.commonName(tls);
+    return name != null && !name.isEmpty();
+  }
+
+  /** The value of the answer's Access-Control-Allow-Origin header, or null for none. */
+  @Nullable String readableFor(HttpHeaders headers) {
+    if (allows(origins, "*")) {
+      return "*";
+    }
+    String origin = headers.get(HttpHeaderNames.ORIGIN, "");
+    return origins.contains(normalized(origin)) ? origin : null;
+  }
+
+  private static boolean allows(Set<String> set, String value) {
+    return set.contains("*") || set.contains(value);
+  }
+}

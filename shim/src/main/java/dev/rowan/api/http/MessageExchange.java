@@ -1,0 +1,68 @@
+package dev.rowan.api.http;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call that takes one message: the first JSON object of the body. The call begins when the body
+ * is complete. A refusal waits for that too, so that the client can use the connection again.
+ */
+final class MessageExchange extends GatewayExchange {
+  private @Nullable Status refusal;
+
+  MessageExchange(
+      Gateway gateway,
+      MethodDescriptor<Message, Message> method,
+      CallHeaders headers,
+      Responder responder) {
+    super(gateway, method, headers, responder);
+  }
+
+  @Override
+  public void body(ByteBuf piece) {
+    if (refusal == null && !replies.done()) {
+      try {
+        objects.add(piece);
+      } catch (StatusException e) {
+        refusal = e.getStatus();
+        objects.clear();
+      }
+    }
+    responder.more();
+  }
+
+  @Override
+  public void bodyEnd() {
+    if (refusal != null) {
+      replies.fail(refusal);
+    } else if (!replies.done()) {
+      try {
+        objects.end();
+        ByteString object = objects.next();
+        if (object == null) {
+          send(prototype());
+        } else {
+          parse(object);
+        }
+      } catch (StatusException e) {
+        replies.fail(e.getStatus());
+      }
+    }
+  }
+
+  @Override
+  void send(Message message) {
+    objects.clear();
+    replies.start(headers.metadata());
+    call.sendMessage(message);
+    call.halfClose();
+  }
+
+  @Override
+  void ready() {}
+}

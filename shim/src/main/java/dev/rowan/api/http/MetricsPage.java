@@ -1,0 +1,55 @@
+package dev.rowan.api.http;
+
+import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The metrics in Prometheus' text format. Answers any HTTP method. */
+record MetricsPage(PrometheusRegistry registry, Executor threads) implements Page {
+  private static final Logger log = LoggerFactory.getLogger(MetricsPage.class);
+
+  /** The same type as etcd's. Rowan's names need no other escaping either. */
+  private static final String METRICS_TYPE =
+      "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
+
+  @Override
+  public boolean forGetAlone() {
+    return false;
+  }
+
+  @Override
+  public void answer(Map<String, List<String>> query, Consumer<Answer> reply) {
+    threads.execute(() -> reply.accept(scrapeOrFail()));
+  }
+
+  private Answer scrapeOrFail() {
+    try {
+      return scrape();
+    } catch (RuntimeException | Error e) {
+      log.atError().setCause(e).log("the metrics could not be read");
+      return Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "the log says why");
+    }
+  }
+
+  private Answer scrape() {
+    var text = ByteString.newOutput();
+    try {
+      PrometheusTextFormatWriter.create().write(text, registry.scrape());
+    } catch (IOException e) {
+      throw new UncheckedIOException("memory does not fail to be written", e);
+    }
+    return new Answer(
+        HttpResponseStatus.OK,
+        List.of(new Answer.Header("Content-Type", METRICS_TYPE)),
+        text.toByteString());
+  }
+}

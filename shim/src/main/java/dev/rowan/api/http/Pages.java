@@ -1,0 +1,76 @@
+package dev.rowan.api.http;
+
+import com.google.gson.JsonObject;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** The pages of an instance by path, except the gateway's (H-1 to H-4). Safe for any thread. */
+public final class Pages {
+  private final Map<String, Page> both = new HashMap<>();
+  private final Map<String, Page> clients = new HashMap<>();
+
+  /**
+   * The versions of etcd with which Rowan is compatible.
+   *
+   * @param server such as 3.7.3
+   * @param cluster such as 3.7.0
+   * @param storage such as 3.7.0
+   */
+  public record Versions(String server, String cluster, String storage) {}
+
+  /**
+   * Creates the pages of one instance.
+   *
+   * @param threads scrape the metrics, which may query the database
+   * @param versions read for each request
+   * @param raftStatus the value of raft.status in /debug/vars
+   */
+  public Pages(
+      Health health,
+      PrometheusRegistry metrics,
+      Executor threads,
+      Supplier<Versions> versions,
+      Supplier<JsonObject> raftStatus) {
+    both.putAll(health.pages());
+    both.put("/metrics", new MetricsPage(metrics, threads));
+    clients.put("/version", (query, reply) -> reply.accept(version(versions.get())));
+    clients.put("/debug/vars", (query, reply) -> reply.accept(vars(raftStatus.get())));
+  }
+
+  Map<String, Page> forMetrics() {
+    return Map.copyOf(both);
+  }
+
+  Map<String, Page> forClients() {
+    Map<String, Page> all = new HashMap<>(both);
+    all.putAll(clients);
+    return all;
+  }
+
+  private static Answer version(Versions versions) {
+    var json = new JsonObject();
+    json.addProperty("etcdserver", versions.server());
+    json.addProperty("etcdcluster", versions.cluster());
+    json.addProperty("storage", versions.storage());
+    return Answer.of(HttpResponseStatus.OK, "application/json", json.toString());
+  }
+
+  /** Leaves out the command line, as etcd does, because it may contain the database's password. */
+  private static Answer vars(JsonObject raftStatus) {
+    Runtime runtime = Runtime.getRuntime();
+    long used = runtime.totalMemory() - runtime.freeMemory();
+    var memory = new JsonObject();
+    memory.addProperty("HeapAlloc", used);
+    memory.addProperty("HeapSys", runtime.totalMemory());
+    memory.addProperty("HeapInuse", used);
+    memory.addProperty("HeapIdle", runtime.freeMemory());
+    var json = new JsonObject();
+    json.add("memstats", memory);
+    json.add("raft.status", raftStatus);
+    return Answer.of(HttpResponseStatus.OK, "application/json; charset=utf-8", json + "\n");
+  }
+}

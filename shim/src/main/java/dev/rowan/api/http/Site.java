@@ -1,0 +1,76 @@
+package dev.rowan.api.http;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The pages and the gateway that one address serves. Immutable. */
+public final class Site {
+  private static final Page NOT_FOUND = (query, reply) -> reply.accept(Answer.notFound());
+
+  private final Map<String, Page> pages;
+  private final Page elsewhere;
+  private final @Nullable Gateway gateway;
+  private final @Nullable Console console;
+  private final @Nullable HttpOrigins access;
+
+  private Site(
+      Map<String, Page> pages,
+      Page elsewhere,
+      @Nullable Gateway gateway,
+      @Nullable Console console,
+      @Nullable HttpOrigins access) {
+    this.pages = Map.copyOf(pages);
+    this.elsewhere = elsewhere;
+    this.gateway = gateway;
+    this.console = console;
+    this.access = access;
+  }
+
+  /**
+   * The site of the client URLs.
+   *
+   * @param gateway null if --enable-grpc-gateway is off
+   * @param console null without --enable-console
+   */
+  public static Site forClients(
+      Pages pages, @Nullable Gateway gateway, @Nullable Console console, HttpOrigins access) {
+    return new Site(pages.forClients(), NOT_FOUND, gateway, console, access);
+  }
+
+  /** The site of --listen-metrics-urls. */
+  public static Site forMetrics(Pages pages) {
+    return new Site(pages.forMetrics(), NOT_FOUND, null, null, null);
+  }
+
+  /** The site of the client URLs until the store is loaded. */
+  public static Site forClients(StartPages pages, HttpOrigins access) {
+    return new Site(pages.all(), pages::notYet, null, null, access);
+  }
+
+  /** The site of --listen-metrics-urls until the store is loaded. */
+  public static Site forMetrics(StartPages pages) {
+    return new Site(pages.all(), NOT_FOUND, null, null, null);
+  }
+
+  @Nullable Gateway gateway() {
+    return gateway;
+  }
+
+  @Nullable Console console() {
+    return console;
+  }
+
+  @Nullable HttpOrigins access() {
+    return access;
+  }
+
+  Page page(String method, String path) {
+    Page page = pages.get(path);
+    if (page == null) {
+      return elsewhere;
+    }
+    return page.forGetAlone() && !method.equals("GET")
+        ? (query, reply) -> reply.accept(Answer.methodNotAllowed())
+        : page;
+  }
+}

@@ -1,0 +1,185 @@
+package dev.rowan.api.rpc;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.api.access.Authenticator;
+import dev.rowan.api.access.Credentials;
+import dev.rowan.api.access.ReadPermit;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
+import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.history.PastStore;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.resources.Resources;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The History service, which etcd doesn't have. Reads are linearizable, and need the permissions of
+ * a Range over the same keys. Their threads are their own, so that they don't hold up the others.
+ */
+public final class HistoryService extends HistoryGrpc.HistoryImplBase {
+  private static final Logger log = LoggerFactory.getLogger(HistoryService.class);
+
+  private final Identity identity;
+  private final Authenticator authenticator;
+  private final KeyIndex index;
+  private final ReadGate gate;
+  private final Readers readers;
+  private final PastStore past;
+  private final Resources resources;
+
+  public HistoryService(
+      Identity identity,
+      Authenticator authenticator,
+      KeyIndex index,
+      ReadGate gate,
+      Readers readers,
+      PastStore past,
+      Resources resources) {
+    this.identity = identity;
+    this.authenticator = authenticator;
+    this.index = index;
+    this.gate = gate;
+    this.readers = readers;
+    this.past = past;
+    this.resources = resources;
+  }
+
+  @Override
+  public void range(HistoryRangeRequest request, StreamObserver<HistoryRangeResponse> reply) {
+    Asked asked =
+        new Asked(
+            request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
+    read(asked, () -> past.range(request).setHeader(header()).build(), reply);
+  }
+
+  @Override
+  public void changes(HistoryChangesRequest request, StreamObserver<HistoryChangesResponse> reply) {
+    Asked asked =
+        new Asked(
+            request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
+    read(asked, () -> past.changes(request).setHeader(header()).build(), reply);
+  }
+
+  @Override
+  public void manifests(
+      HistoryManifestsRequest request, StreamObserver<HistoryManifestsResponse> reply) {
+    var call = (ServerCallStreamObserver<HistoryManifestsResponse>) reply;
+    ManifestStream stream = new ManifestStream(readers, call);
+    call.setOnReadyHandler(stream::resume);
+    call.setOnCancelHandler(stream::cancel);
+    Asked asked =
+        new Asked(
+            request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
+    Credentials credentials = Credentials.current();
+    whenPermitted(
+        asked,
+        permit -> {
+          Predicate<ByteString> readable = authenticator.readablePrefixes(credentials);
+          stream.start(permit, past.manifests(request, readable));
+        },
+        reply);
+  }
+
+  /** Lists what the caller may read. */
+  @Override
+  public void resources(
+      HistoryResourcesRequest request, StreamObserver<HistoryResourcesResponse> reply) {
+    Credentials credentials = Credentials.current();
+    whenCurrent(
+        () -> {
+          Predicate<ByteString> readable = authenticator.readablePrefixes(credentials);
+          readers.run(
+              timed ->
+                  timed.onNext(
+                      resources.list(request.getPrefix(), readable).setHeader(header()).build()),
+              reply);
+        },
+        reply);
+  }
+
+  private ResponseHeader header() {
+    return identity.header(index.view().revision());
+  }
+
+  /** What a caller needs permission for: the keys before the filter. */
+  private record Asked(ByteString key, ByteString rangeEnd, KeyFilter filter, boolean secrets) {}
+
+  private interface Answer<R> {
+    R make() throws LogException;
+  }
+
+  private <R> void read(Asked asked, Answer<R> answer, StreamObserver<R> reply) {
+    Context call = Context.current();
+    whenPermitted(
+        asked,
+        permit ->
+            readers.run(
+                timed -> {
+                  // A read may take a second. Those that nobody waits for would delay the others.
+                  if (call.isCancelled()) {
+                    throw Status.CANCELLED.asRuntimeException();
+                  }
+                  R response = answer.make();
+                  permit.confirm();
+                  timed.onNext(response);
+                },
+                reply),
+        reply);
+  }
+
+  /** Reads once this instance is current and the caller may read. */
+  private void whenPermitted(Asked asked, Consumer<ReadPermit> read, StreamObserver<?> reply) {
+    if (asked.key.isEmpty()) {
+      reply.onError(EtcdError.EMPTY_KEY.exception());
+      return;
+    }
+    Credentials credentials = Credentials.current();
+    whenCurrent(() -> read.accept(permit(asked, credentials)), reply);
+  }
+
+  /** Runs a read once this instance is current, and answers its refusal. */
+  private void whenCurrent(Runnable read, StreamObserver<?> reply) {
+    Runnable answered =
+        () -> {
+          try {
+            read.run();
+          } catch (EtcdException refusal) {
+            reply.onError(refusal);
+          }
+        };
+    gate.whenCurrent(ReadGate.Read.of(answered, reply::onError));
+  }
+
+  private ReadPermit permit(Asked asked, Credentials credentials) {
+    ReadPermit permit = authenticator.permitRead(credentials, asked.key, asked.rangeEnd);
+    if (asked.secrets) {
+      log.atInfo()
+          .addKeyValue("user", authenticator.nameOf(credentials))
+          .addKeyValue("key", asked.key.toStringUtf8())
+          .addKeyValue("range-end", asked.rangeEnd.toStringUtf8())
+          .addKeyValue("namespace", asked.filter.getNamespace())
+          .log("the values of secrets were asked for");
+    }
+    return permit;
+  }
+}

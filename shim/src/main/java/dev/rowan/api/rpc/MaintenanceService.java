@@ -1,0 +1,189 @@
+package dev.rowan.api.rpc;
+
+import dev.rowan.api.access.Authenticator;
+import dev.rowan.api.access.Credentials;
+import dev.rowan.backup.snapshot.Snapshots;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmResponse;
+import dev.rowan.proto.etcdserverpb.DefragmentRequest;
+import dev.rowan.proto.etcdserverpb.DefragmentResponse;
+import dev.rowan.proto.etcdserverpb.DowngradeInfo;
+import dev.rowan.proto.etcdserverpb.DowngradeRequest;
+import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.rowan.proto.etcdserverpb.DowngradeResponse;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
+import dev.rowan.proto.etcdserverpb.HashKVResponse;
+import dev.rowan.proto.etcdserverpb.HashRequest;
+import dev.rowan.proto.etcdserverpb.HashResponse;
+import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.MoveLeaderRequest;
+import dev.rowan.proto.etcdserverpb.MoveLeaderResponse;
+import dev.rowan.proto.etcdserverpb.SnapshotRequest;
+import dev.rowan.proto.etcdserverpb.SnapshotResponse;
+import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.store.alarm.AlarmStore;
+import dev.rowan.store.alarm.Alarms;
+import dev.rowan.store.alarm.DowngradeJob;
+import dev.rowan.store.alarm.DowngradeVersion;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.maintenance.Defragmenter;
+import dev.rowan.store.maintenance.HashCalls;
+import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.maintenance.StoreSize;
+import io.grpc.stub.StreamObserver;
+
+/** The Maintenance service. Alarms and downgrades are commands, so they are ordered with writes. */
+public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+  private final Authenticator authenticator;
+  private final Sequencer sequencer;
+  private final StatusSources sources;
+  private final HashCalls hashes;
+  private final Defragmenter defragmenter;
+  private final Snapshots snapshots;
+
+  /** Where Status reads its answer. This doesn't query the database. */
+  public record StatusSources(
+      Identity identity,
+      KeyIndex index,
+      StoreSize size,
+      Quota quota,
+      AlarmStore alarms,
+      DowngradeJob downgrade,
+      Leadership leadership) {}
+
+  public MaintenanceService(
+      Authenticator authenticator,
+      Sequencer sequencer,
+      StatusSources sources,
+      HashCalls hashes,
+      Defragmenter defragmenter,
+      Snapshots snapshots) {
+    this.authenticator = authenticator;
+    this.sequencer = sequencer;
+    this.sources = sources;
+    this.hashes = hashes;
+    this.defragmenter = defragmenter;
+    this.snapshots = snapshots;
+  }
+
+  /** M-1. */
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
+    RevisionLog.LogSize size = sources.size.measured();
+    KeyIndexView view = sources.index.view();
+    Leadership.Place place = sources.leadership.place();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(sources.identity.header(view.revision()))
+            .setVersion(Version.ETCD)
+            .setDbSize(size.bytes())
+            .setDbSizeInUse(size.bytesInUse())
+            .setLeader(place.leaderId())
+            .setRaftIndex(place.index())
+            .setRaftAppliedIndex(place.appliedIndex())
+            .setRaftTerm(place.term())
+            .setIsLearner(place.learner())
+            .setStorageVersion(Version.ETCD_STORAGE)
+            .setDbSizeQuota(sources.quota.bytes())
+            .setDowngradeInfo(downgradeInfo());
+    if (!place.leaderKnown()) {
+      response.addErrors(EtcdError.NO_LEADER.text());
+    }
+    sources.alarms.committed().all().forEach(alarm -> response.addErrors(Alarms.text(alarm)));
+    answer(reply, response.build());
+  }
+
+  private DowngradeInfo downgradeInfo() {
+    String target = sources.downgrade.committedTarget();
+    return target == null
+        ? DowngradeInfo.getDefaultInstance()
+        : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
+  }
+
+  /** M-2. An etcd process ends when it gets an unknown action. */
+  @Override
+  public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> reply) {
+    if (request.getAction() == AlarmAction.UNRECOGNIZED) {
+      reply.onError(EtcdError.UNKNOWN_ALARM_ACTION.exception());
+      return;
+    }
+    submit(new Command.Alarm(request), reply);
+  }
+
+  @Override
+  public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> reply) {
+    defragmenter.defragment(reply);
+  }
+
+  @Override
+  public void hash(HashRequest request, StreamObserver<HashResponse> reply) {
+    hashes.hash(reply);
+  }
+
+  @Override
+  public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> reply) {
+    hashes.hashKv(request, reply);
+  }
+
+  /** M-7. The answer has no header. */
+  @Override
+  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> reply) {
+    var _ =
+        sources
+            .leadership
+            .moveTo(request.getTargetID())
+            .whenComplete((moved, refusal) -> {
+              if (refusal == null) {
+                answer(reply, MoveLeaderResponse.getDefaultInstance());
+              } else {
+                reply.onError(refusal);
+              }
+            });
+  }
+
+  /** M-8. */
+  @Override
+  public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> reply) {
+    try {
+      if (request.getAction() == DowngradeAction.UNRECOGNIZED) {
+        throw EtcdError.UNKNOWN_METHOD.exception();
+      }
+      String target =
+          request.getAction() == DowngradeAction.CANCEL
+              ? null
+              : DowngradeVersion.target(request.getVersion());
+      submit(new Command.Downgrade(request.getAction(), target), reply);
+    } catch (EtcdException refusal) {
+      reply.onError(refusal);
+    }
+  }
+
+  private <R> void submit(Command<R> command, StreamObserver<R> reply) {
+    try {
+      sequencer.submit(command, authenticator.caller(Credentials.current()), reply);
+    } catch (EtcdException refusal) {
+      reply.onError(refusal);
+    }
+  }
+
+  private static <R> void answer(StreamObserver<R> reply, R response) {
+    reply.onNext(response);
+    reply.onCompleted();
+  }
+
+  @Override
+  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> reply) {
+    snapshots.send(reply);
+  }
+}

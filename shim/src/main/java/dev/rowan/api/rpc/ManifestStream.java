@@ -1,0 +1,146 @@
+package dev.rowan.api.rpc;
+
+import dev.rowan.api.access.ReadPermit;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
+import dev.rowan.store.history.ManifestFile;
+import dev.rowan.store.history.PastManifests;
+import io.grpc.stub.ServerCallStreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Manifests call. It collects the objects, and then sends their documents as the client has
+ * room for them.
+ *
+ * <p>A reader's thread does one piece at a time, such as a page of objects. Between the pieces of a
+ * long call, other reads get their turn. Any thread may call {@link #resume} and {@link #cancel}.
+ */
+final class ManifestStream {
+  private final Readers readers;
+  private final ServerCallStreamObserver<HistoryManifestsResponse> call;
+
+  private @Nullable ReadPermit permit;
+
+  /** Holds memory until the end of the call. */
+  private @Nullable PastManifests objects;
+
+  private @Nullable ManifestFile documents;
+  private boolean running;
+  private boolean done;
+
+  ManifestStream(Readers readers, ServerCallStreamObserver<HistoryManifestsResponse> call) {
+    this.readers = readers;
+    this.call = call;
+  }
+
+  /** Begins, once the read is linearizable and permitted. */
+  void start(ReadPermit granted, PastManifests wanted) {
+    synchronized (this) {
+      permit = granted;
+      objects = wanted;
+    }
+    resume();
+  }
+
+  /** Continues when the client has room, unless that is in progress. */
+  void resume() {
+    synchronized (this) {
+      if (permit == null || running || done || !call.isReady()) {
+        return;
+      }
+      running = true;
+    }
+    runPiece();
+  }
+
+  /** Ends the call after its client has left. A piece that runs meanwhile notices by itself. */
+  void cancel() {
+    synchronized (this) {
+      if (running) {
+        return;
+      }
+    }
+    end();
+  }
+
+  private void runPiece() {
+    try {
+      readers.runPiece(_ -> piece(), new FailureOnly());
+    } catch (EtcdException refusal) {
+      end();
+      call.onError(refusal);
+    }
+  }
+
+  private void end() {
+    PastManifests held;
+    synchronized (this) {
+      running = false;
+      done = true;
+      held = objects;
+      objects = null;
+      documents = null;
+    }
+    if (held != null) {
+      held.close();
+    }
+  }
+
+  private void piece() throws LogException {
+    PastManifests wanted = objects;
+    ReadPermit granted = permit;
+    if (call.isCancelled() || wanted == null || granted == null) {
+      end();
+      return;
+    }
+    ManifestFile left = documents;
+    if (left == null && !wanted.readPage()) {
+      left = wanted.file();
+      documents = left;
+    }
+    if (left != null) {
+      send(left, granted);
+    }
+    if (goesOn()) {
+      runPiece();
+    }
+  }
+
+  /**
+   * Whether another piece follows now. If not, {@link #resume} or {@link #cancel} does the rest.
+   */
+  private synchronized boolean goesOn() {
+    running = !done && (call.isReady() || call.isCancelled());
+    return running;
+  }
+
+  private void send(ManifestFile left, ReadPermit granted) {
+    String yaml = left.nextPart();
+    granted.confirm();
+    if (!yaml.isEmpty()) {
+      call.onNext(HistoryManifestsResponse.newBuilder().setYaml(yaml).build());
+    }
+    if (left.isComplete()) {
+      end();
+      call.onCompleted();
+    }
+  }
+
+  /** Receives the failure of a piece, which ends the stream. */
+  private final class FailureOnly implements Readers.Reply<HistoryManifestsResponse> {
+    @Override
+    public void onNext(HistoryManifestsResponse response) {
+      throw new IllegalStateException("responses go to the call");
+    }
+
+    @Override
+    public void onError(Throwable refusal) {
+      end();
+      call.onError(refusal);
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+}

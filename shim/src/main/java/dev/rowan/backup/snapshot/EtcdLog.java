@@ -1,0 +1,141 @@
+package dev.rowan.backup.snapshot;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Finds the last change in the files of etcd's Raft log. A file is a sequence of frames, and zeros:
+ *
+ * <pre>
+ * 8 bytes   length of the record in 56 bits; above them 0x80 plus the length of the padding
+ * record    a message: 1 kind, 2 checksum, 3 content
+ * padding   up to 7 bytes
+ * </pre>
+ *
+ * <p>The content of an entry is a message too: 1 type, 2 term, 3 index, 4 data.
+ */
+final class EtcdLog {
+  /** The field with a record's content. */
+  private static final int CONTENT = 3;
+
+  /** The field with an entry's data. */
+  private static final int DATA = 4;
+
+  private static final int ENTRY = 2;
+  private static final int NORMAL = 0;
+
+  /** The field of a request to the API v2. */
+  private static final int V2 = 2;
+
+  /** More than the fields before an entry's data take, with the first of its own. */
+  private static final int BEGINNING = 96;
+
+  private static final int LENGTH_BITS = 56;
+  private static final int PADDING_MASK = 7;
+
+  private static final String FILES = "*.wal";
+
+  private EtcdLog() {}
+
+  /** Whether a folder has files of a log. */
+  static boolean isAt(Path folder) throws IOException {
+    if (Files.notExists(folder)) {
+      return false;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, FILES)) {
+      return files.iterator().hasNext();
+    }
+  }
+
+  /** The index of the last entry that may have changed the store; 0 if there is none. */
+  static long lastChange(Path folder) throws IOException {
+    long last = 0;
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, FILES)) {
+      for (Path file : files) {
+        try (FileChannel channel = FileChannel.open(file)) {
+          last = Math.max(last, lastChange(channel));
+        }
+      }
+    }
+    return last;
+  }
+
+  private static long lastChange(FileChannel file) throws IOException {
+    long last = 0;
+    long position = 0;
+    while (position + Long.BYTES <= file.size()) {
+      long length = read(file, position, Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).getLong();
+      long bytes = length & ((1L << LENGTH_BITS) - 1);
+      long padding = length < 0 ? (length >>> LENGTH_BITS) & PADDING_MASK : 0;
+      position += Long.BYTES;
+      // After the last record there are zeros, or a part of one if etcd was killed.
+      if (bytes == 0 || bytes > file.size() - position) {
+        break;
+      }
+      ByteBuffer beginning = read(file, position, (int) Math.min(BEGINNING, bytes));
+      last = Math.max(last, change(CodedInputStream.newInstance(beginning)));
+      position += bytes + padding;
+    }
+    return last;
+  }
+
+  private static ByteBuffer read(FileChannel file, long position, int bytes) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(bytes);
+    while (buffer.hasRemaining() && file.read(buffer, position + buffer.position()) >= 0) {
+      // A read may return less than is left.
+    }
+    return buffer.flip();
+  }
+
+  /** The index of a record's entry if it may have changed the store, else 0. */
+  private static long change(CodedInputStream record) throws IOException {
+    long[] numbers = new long[CONTENT];
+    if (!reachesContent(record, numbers, CONTENT) || numbers[1] != ENTRY) {
+      return 0;
+    }
+    long[] entry = new long[DATA];
+    boolean changes = reachesContent(record, entry, DATA) && entry[1] == NORMAL && isOfKeys(record);
+    return changes ? entry[3] : 0;
+  }
+
+  /**
+   * Reads a message's numbers up to the field with its content. Zeros may be left out.
+   *
+   * @return whether there is content, at whose first byte the stream is then
+   */
+  private static boolean reachesContent(CodedInputStream message, long[] numbers, int content)
+      throws IOException {
+    while (!message.isAtEnd()) {
+      int tag = message.readTag();
+      int field = WireFormat.getTagFieldNumber(tag);
+      if (field == content) {
+        return message.readRawVarint32() > 0;
+      }
+      if (field > content || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_VARINT) {
+        throw new IOException("a record with an unknown field " + field);
+      }
+      numbers[field] = message.readRawVarint64();
+    }
+    return false;
+  }
+
+  /**
+   * Whether a request may change what Rowan restores. etcd 3.4 writes others at each start, for the
+   * store of its API v2, and then doesn't note that it has applied them.
+   */
+  private static boolean isOfKeys(CodedInputStream request) throws IOException {
+    int tag = request.readTag();
+    if (tag == (1 << 3 | WireFormat.WIRETYPE_VARINT)) {
+      var _ = request.readRawVarint64();
+      tag = request.readTag();
+    }
+    return WireFormat.getTagFieldNumber(tag) != V2;
+  }
+}

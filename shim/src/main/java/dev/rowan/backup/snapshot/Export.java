@@ -1,0 +1,147 @@
+package dev.rowan.backup.snapshot;
+
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.StoppedStore;
+import dev.rowan.store.history.PastImage;
+import dev.rowan.store.history.PastRefusal;
+import dev.rowan.store.history.PastStore;
+import dev.rowan.store.index.KeyIndexView;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a store that no server uses as an etcd snapshot file. For a running server, {@code etcdctl
+ * snapshot save} does the same.
+ */
+public final class Export {
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  /** The term in the file: etcd's first one, since no server determines another. */
+  private static final long TERM = 2;
+
+  private Export() {}
+
+  /**
+   * Exports a store. Only the file's owner can read it. It gets its name when it is complete.
+   *
+   * @param file must not exist yet
+   * @param at exports the store as it was then, without earlier revisions; null for all of them
+   * @return the file's size in bytes
+   * @throws SnapshotException if there is no store, the file exists, or anything fails; no file is
+   *     left then
+   */
+  public static long write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
+      throws SnapshotException {
+    Path folder = file.toAbsolutePath().getParent();
+    if (folder == null || Files.exists(file)) {
+      throw alreadyThere(file, null);
+    }
+    try (StoppedStore store =
+            at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from);
+        TempFile temp = TempFile.open(folder, 2 * store.log().size().bytesInUse())) {
+      RevisionLog log = store.log();
+      PastImage image = at == null ? null : PastImage.of(log, at);
+      KeyIndexView view = image == null ? PastStore.index(log).view() : image.view();
+      long cluster = log.head().clusterId();
+      Identity identity = Identity.of(cluster, Identity.memberId(cluster, "default"), TERM);
+      SnapshotFile snapshot = new SnapshotFile(temp, view, identity);
+      WithProgress visitor = new WithProgress(snapshot, view.revision(), progress);
+      if (image == null) {
+        log.scan(Long.MAX_VALUE, visitor);
+      } else {
+        image.scan(visitor);
+      }
+      snapshot.finish();
+      return copyTo(temp.channel(), folder, file);
+    } catch (FileAlreadyExistsException e) {
+      throw alreadyThere(file, e);
+    } catch (LogException e) {
+      throw new SnapshotException(String.valueOf(e.getMessage()), e);
+    } catch (StatusRuntimeException e) {
+      throw new SnapshotException(PastRefusal.textOf(e), e);
+    } catch (IOException e) {
+      throw new SnapshotException("writing " + file + ": " + e, e);
+    } catch (UncheckedIOException e) {
+      throw new SnapshotException("writing " + file + ": " + e.getCause(), e);
+    }
+  }
+
+  private static SnapshotException alreadyThere(Path file, @Nullable Exception why) {
+    return new SnapshotException(file + " is there already: name a new file", why);
+  }
+
+  /** Reports the progress of a scan. */
+  private record WithProgress(RevisionLog.ScanVisitor visitor, long revision, Progress progress)
+      implements RevisionLog.ScanVisitor {
+    @Override
+    public boolean head(Head head) {
+      return visitor.head(head);
+    }
+
+    @Override
+    public void meta(MetaRow row) {
+      visitor.meta(row);
+    }
+
+    @Override
+    public void row(LogRow row) {
+      visitor.row(row);
+      progress.at(row.revision(), revision);
+    }
+  }
+
+  /** Copies the temporary file to the folder, checks the copy, and then gives it its name. */
+  private static long copyTo(FileChannel spooled, Path folder, Path file)
+      throws IOException, SnapshotException {
+    Path part = Files.createTempFile(folder, "rowan-export-", ".part");
+    try {
+      try (FileChannel out =
+          FileChannel.open(part, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        copy(spooled, out);
+        out.force(true);
+        var _ = Checksum.check(out, part.toString(), false);
+      }
+      Files.createLink(file, part);
+      return Files.size(file);
+    } finally {
+      Files.delete(part);
+    }
+  }
+
+  /** Copies the content, and appends its SHA-256. */
+  private static void copy(FileChannel spooled, FileChannel out) throws IOException {
+    MessageDigest sha256 = Snapshots.sha256();
+    ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+    long position = 0;
+    for (int read = spooled.read(buffer, 0); read >= 0; read = spooled.read(buffer, position)) {
+      position += read;
+      buffer.flip();
+      sha256.update(buffer.duplicate());
+      write(out, buffer);
+      buffer.clear();
+    }
+    write(out, ByteBuffer.wrap(sha256.digest()));
+  }
+
+  private static void write(FileChannel out, ByteBuffer bytes) throws IOException {
+    while (bytes.hasRemaining()) {
+      out.write(bytes);
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package dev.rowan.backup.snapshot;
+
+import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.backup.snapshot.bolt.DamagedException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.quorum.SeededMember;
+import dev.rowan.store.cluster.Origin;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a snapshot of etcd or Rowan into an empty store: all kept revisions, the compact
+ * revision, leases, users, roles and alarms, but not the members. The store gets a cluster id of
+ * its own, so that no client takes it for the one that the snapshot is of.
+ *
+ * <p>The restore is one transaction. If it fails, the store stays empty and can be used again.
+ */
+public final class Restore {
+  private Restore() {}
+
+  /**
+   * Restores a snapshot.
+   *
+   * @param progress is notified in bytes of the file
+   * @throws SnapshotException if the file is damaged or the store is not empty. Nothing was
+   *     restored then, unless the message says otherwise
+   */
+  public static RestoreReport restore(RestoreSource from, Endpoint target, Progress progress)
+      throws SnapshotException {
+    return restore(from, progress, target.toString(), _ -> RestoreTarget.open(target));
+  }
+
+  /**
+   * Restores one member of a new quorum. Every member is restored from the same file, on its own
+   * machine.
+   *
+   * @throws SnapshotException as for an endpoint
+   */
+  public static RestoreReport restore(RestoreSource from, SeededMember target, Progress progress)
+      throws SnapshotException {
+    Path file = from.path();
+    String name = target.file().toString();
+    return restore(
+        from,
+        progress,
+        name,
+        bytes -> {
+          if (Files.exists(target.folder())) {
+            throw new SnapshotException(
+                target.folder()
+                    + " is of a member that has run or was restored: delete its data directory, or name"
+                    + " another."
+                    + " If the folder is another program's, name another data directory");
+          }
+          Path content = Files.isDirectory(file) ? EtcdFolder.store(file, from.walDir()) : file;
+          return new RestoreTarget(
+              name, target.fill(token(content, bytes, from.bumpRevision())), null);
+        });
+  }
+
+  /** A number for the restored state. Members with another one refuse to work together. */
+  private static long token(Path content, long bytes, long bumpRevision) throws IOException {
+    long token = Checksum.token(content, bytes) + bumpRevision;
+    return Math.max(1, token & Long.MAX_VALUE);
+  }
+
+  /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
+  private interface Opening {
+    RestoreTarget open(long bytes) throws IOException, LogException, SnapshotException;
+  }
+
+  private static RestoreReport restore(
+      RestoreSource from, Progress progress, String target, Opening opening)
+      throws SnapshotException {
+    try {
+      boolean folder = Files.isDirectory(from.path());
+      Path file = folder ? EtcdFolder.store(from.path(), from.walDir()) : from.path();
+      long bytes = Checksum.check(file, folder || from.skipHashCheck());
+      FileTime written = Files.getLastModifiedTime(file);
+      try (BoltReader reader = BoltReader.open(file, bytes)) {
+        Source source = Source.of(reader, bytes, progress);
+        source.lastCheck = () -> checkSame(file, written);
+        source.bumpRevision = from.bumpRevision();
+        source.etcd = folder ? from.path().toAbsolutePath() : null;
+        return restore(source, target, opening);
+      }
+    } catch (NoSuchFileException e) {
+      throw new SnapshotException("there is no file " + e.getFile(), e);
+    } catch (IOException e) {
+      throw unreadable(from.path().toString(), e);
+    }
+  }
+
+  /** An etcd in another container may use the file, which its lock doesn't show here. */
+  private static void checkSame(Path file, FileTime written) throws IOException, SnapshotException {
+    if (!Files.getLastModifiedTime(file).equals(written)) {
+      throw new SnapshotException(
+          file + " was changed while it was read: stop the etcd that uses it");
+    }
+  }
+
+  /**
+   * Restores an open file that ends with its SHA-256. The report has the hash of the store's keys.
+   *
+   * @param name the file's, for messages
+   * @throws SnapshotException as for a file with a name
+   */
+  public static RestoreReport restoreHashed(
+      FileChannel file, String name, Endpoint target, Progress progress) throws SnapshotException {
+    try {
+      long bytes = Checksum.check(file, name, false);
+      Source source = Source.of(BoltReader.of(file, bytes), bytes, progress);
+      return restore(source, target.toString(), _ -> RestoreTarget.openHashed(target));
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  private static SnapshotException unreadable(String file, IOException e) {
+    return e instanceof DamagedException
+        ? new SnapshotException(file + " cannot be restored: " + e.getMessage(), e)
+        : new SnapshotException("reading " + file + ": " + e, e);
+  }
+
+  /** Runs before what was read is committed. */
+  private interface LastCheck {
+    void run() throws IOException, SnapshotException;
+  }
+
+  /** A snapshot that is being read, and its progress. */
+  private static final class Source {
+    private final BoltReader file;
+    private final SnapshotHeader header;
+    private final long bytes;
+    private final Progress progress;
+    private LastCheck lastCheck = () -> {};
+    private long bumpRevision;
+
+    /** The data directory; null for a snapshot. */
+    private @Nullable Path etcd;
+
+    private long read;
+
+    private Source(BoltReader file, SnapshotHeader header, long bytes, Progress progress) {
+      this.file = file;
+      this.header = header;
+      this.bytes = bytes;
+      this.progress = progress;
+    }
+
+    static Source of(BoltReader file, long bytes, Progress progress)
+        throws IOException, SnapshotException {
+      return new Source(file, SnapshotHeader.read(file), bytes, progress);
+    }
+
+    <E extends Exception> void forEach(String bucket, BoltReader.Visitor<E> visitor)
+        throws IOException, E {
+      file.<E>forEach(
+          bucket,
+          (key, value) -> {
+            visitor.entry(key, value);
+            read += key.size() + value.size();
+            progress.at(read, bytes);
+          });
+    }
+  }
+
+  private static RestoreReport restore(Source source, String name, Opening opening)
+      throws IOException, SnapshotException {
+    try (RestoreTarget target = opening.open(source.bytes)) {
+      return fill(target, source);
+    } catch (LogException e) {
+      throw new SnapshotException(explain(e, name), e);
+    }
+  }
+
+  private static RestoreReport fill(RestoreTarget target, Source source)
+      throws IOException, SnapshotException, LogException {
+    long compactRevision = source.header.compactRevision();
+    RestoredHistory history = new RestoredHistory(compactRevision, target);
+    source.forEach(EtcdBuckets.KEY, history);
+    for (SnapshotBucket kept : SnapshotBucket.values()) {
+      source.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
+    }
+    source.lastCheck.run();
+    if (source.bumpRevision > RowId.REVISION_MAX - history.revision()) {
+      throw new SnapshotException(
+          "--bump-revision is too large: revisions go up to " + RowId.REVISION_MAX);
+    }
+    long revision = history.revision() + source.bumpRevision;
+    Path etcd = source.etcd;
+    if (etcd != null) {
+      String place = etcd.toString();
+      target.add(new Origin(Origin.Program.ETCD, history.revision(), revision, place).row());
+    }
+    RestoreReport report =
+        target.finish(revision, source.bumpRevision > 0 ? revision : compactRevision);
+    // The entries are smaller than the file, whose pages are never full.
+    source.progress.at(source.bytes, source.bytes);
+    return history.rowsLeftOut() ? report.withoutHash() : report;
+  }
+
+  /** Tells the user why a store can't be filled. */
+  public static String explain(LogException e, String target) {
+    return switch (e) {
+      case LogException.Conflict _ ->
+          target + " is not empty: " + e.getMessage() + ". Name a new one";
+      case LogException.UnknownOutcome _ ->
+          e.getMessage()
+              + ". Whether everything was restored cannot be told: try again, and it is refused if"
+              + " it was";
+      default -> String.valueOf(e.getMessage());
+    };
+  }
+}

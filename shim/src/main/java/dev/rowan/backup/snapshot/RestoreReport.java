@@ -1,0 +1,54 @@
+package dev.rowan.backup.snapshot;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.store.maintenance.KvHash;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The content of a store that was just filled.
+ *
+ * @param target the endpoint, without passwords
+ * @param rows number of changes of keys
+ * @param meta number of entries in each bucket
+ * @param hash the keys' HashKV at the newest revision; null if it wasn't wanted, or if the source's
+ *     includes rows that were left out
+ */
+public record RestoreReport(
+    String target, Head head, long rows, Map<SnapshotBucket, Long> meta, @Nullable KvHash hash) {
+  public RestoreReport {
+    meta = Map.copyOf(meta);
+  }
+
+  RestoreReport withoutHash() {
+    return new RestoreReport(target, head, rows, meta, null);
+  }
+
+  /**
+   * Formats the report as one line.
+   *
+   * @param done a verb, such as {@code restored}
+   */
+  public String text(String done) {
+    return done
+        + " into "
+        + target
+        + ": revision "
+        + head.revision()
+        + ", compact revision "
+        + head.compactRevision()
+        + ", "
+        + rows
+        + " changes of keys, "
+        + meta.getOrDefault(SnapshotBucket.LEASE, 0L)
+        + " leases, "
+        + meta.getOrDefault(SnapshotBucket.USER, 0L)
+        + " users, "
+        + meta.getOrDefault(SnapshotBucket.ROLE, 0L)
+        + " roles, "
+        + meta.getOrDefault(SnapshotBucket.ALARM, 0L)
+        + " alarms; cluster id "
+        + Long.toHexString(head.clusterId())
+        + "\n";
+  }
+}

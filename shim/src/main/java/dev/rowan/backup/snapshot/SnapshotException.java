@@ -1,0 +1,16 @@
+package dev.rowan.backup.snapshot;
+
+import org.jspecify.annotations.Nullable;
+
+/** A snapshot, copy or import failed. The message tells the user why, in one line. */
+public final class SnapshotException extends Exception {
+  private static final long serialVersionUID = 1;
+
+  public SnapshotException(String message) {
+    this(message, null);
+  }
+
+  public SnapshotException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+  }
+}

@@ -1,0 +1,162 @@
+package dev.rowan.backup.snapshot;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.bolt.BoltBucket;
+import dev.rowan.backup.snapshot.bolt.BoltWriter;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Writes a scanned log as a file of etcd's store, with the content that etcd would have after the
+ * same history and a finished compaction.
+ *
+ * <p>The scan shows one state of the database, while compaction and pruning go on (T-4). The file
+ * omits rows that the compaction made unreadable, as far as the index view knows them. They would
+ * only matter for a store without live keys: its HashKV includes all rows.
+ */
+final class SnapshotFile implements RevisionLog.ScanVisitor {
+  private final KeyIndexView view;
+  private final Identity identity;
+  private final TempFile temp;
+  private final BoltWriter file;
+  private final BoltBucket keys;
+
+  /** The compact revision up to which the view is able to find garbage. */
+  private long prunedTo = -1;
+
+  /** The newest revision if it is compacted and no row of it was written; otherwise 0. */
+  private long revisionWithoutRow;
+
+  /** Creates a file. The view must have been published before the scan begins. */
+  SnapshotFile(TempFile temp, KeyIndexView view, Identity identity) throws IOException {
+    this.view = view;
+    this.identity = identity;
+    this.temp = temp;
+    this.file = new BoltWriter(temp.channel());
+    this.keys = this.file.bucket(EtcdBuckets.KEY);
+  }
+
+  @Override
+  public boolean head(Head head) {
+    unchecked(() -> writeSettings(head));
+    return true;
+  }
+
+  private void writeSettings(Head head) throws IOException {
+    // etcd needs these buckets even if they are empty.
+    for (SnapshotBucket kept : SnapshotBucket.values()) {
+      file.bucket(kept.bucket);
+    }
+    file.bucket(EtcdBuckets.MEMBERS);
+    file.bucket(EtcdBuckets.MEMBERS_REMOVED);
+    file.bucket(EtcdBuckets.CLUSTER)
+        .put(EtcdBuckets.CLUSTER_VERSION, ByteString.copyFromUtf8(Version.ETCD_STORAGE));
+    BoltBucket meta = file.bucket(EtcdBuckets.META);
+    meta.put(EtcdBuckets.CONF_STATE, confState());
+    meta.put(EtcdBuckets.CONSISTENT_INDEX, number(head.position()));
+    if (head.compactRevision() > 0) {
+      ByteString compacted = new RevisionKey(head.compactRevision(), 0, false).encode();
+      meta.put(EtcdBuckets.FINISHED_COMPACT, compacted);
+      meta.put(EtcdBuckets.SCHEDULED_COMPACT, compacted);
+    }
+    meta.put(EtcdBuckets.STORAGE_VERSION, ByteString.copyFromUtf8(Version.ETCD_STORAGE));
+    meta.put(EtcdBuckets.TERM, number(identity.term()));
+    prunedTo = Math.min(head.compactRevision(), view.revision());
+    revisionWithoutRow = head.compactRevision() == head.revision() ? head.revision() : 0;
+  }
+
+  private ByteString confState() {
+    String voter = Long.toUnsignedString(identity.memberId());
+    return ByteString.copyFromUtf8("{\"voters\":[" + voter + "],\"auto_leave\":false}");
+  }
+
+  private static ByteString number(long number) {
+    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, number));
+  }
+
+  @Override
+  public void meta(MetaRow row) {
+    SnapshotBucket kept = SnapshotBucket.of(row.bucket());
+    ByteString blob = row.blob();
+    if (kept != null && blob != null) {
+      unchecked(() -> file.bucket(kept.bucket).put(row.id(), kept.exported(row.id(), blob)));
+    }
+  }
+
+  @Override
+  public void row(LogRow row) {
+    if (!garbage(row)) {
+      unchecked(() -> write(row));
+    }
+  }
+
+  private void write(LogRow row) throws IOException {
+    ByteString value = keyValue(row);
+    keys.put(RevisionKey.of(row.id(), row.deleted()).encode(), value);
+    temp.written(value.size());
+    if (row.revision() == revisionWithoutRow) {
+      revisionWithoutRow = 0;
+    }
+  }
+
+  /** Writes to the file. */
+  private interface Write {
+    void run() throws IOException;
+  }
+
+  /** A visitor can't throw an IOException, so it is wrapped. */
+  private static void unchecked(Write write) {
+    try {
+      write.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Whether the compaction made a row unreadable: only each key's newest put stays readable. */
+  private boolean garbage(LogRow row) {
+    if (row.revision() > prunedTo) {
+      return false;
+    }
+    KeyEntry entry = view.get(row.key().toByteArray());
+    if (entry == null) {
+      return true;
+    }
+    long visible = entry.idAt(prunedTo);
+    // A deletion at the compact revision itself stays, for watches that start there.
+    return row.deleted() ? visible != 0 || row.revision() < prunedTo : visible != row.id();
+  }
+
+  private static ByteString keyValue(LogRow row) {
+    KeyValue.Builder kv = KeyValue.newBuilder().setKey(row.key());
+    if (!row.deleted()) {
+      kv.setCreateRevision(row.createRevision())
+          .setModRevision(row.revision())
+          .setVersion(row.version())
+          .setValue(row.value())
+          .setLease(row.leaseId());
+    }
+    return kv.build().toByteString();
+  }
+
+  /**
+   * Completes the file. A store that was restored with --bump-revision may have no row of its
+   * newest revision. etcd then has an empty row, from which the next --bump-revision counts.
+   */
+  void finish() throws IOException {
+    if (revisionWithoutRow > 0) {
+      keys.put(new RevisionKey(revisionWithoutRow, 0, false).encode(), ByteString.EMPTY);
+    }
+    file.finish();
+  }
+}

@@ -1,0 +1,171 @@
+package dev.rowan.backup.snapshot;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.etcdserverpb.SnapshotResponse;
+import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.maintenance.StoreSize;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends snapshots to clients. It first writes the store to a temporary file in etcd's format, so
+ * that the size is known and the database is released early. Then it streams the file as fast as
+ * the client takes it.
+ *
+ * <p>Event loops call {@link #send}. Each snapshot has a thread of its own, which may block.
+ */
+public final class Snapshots {
+  private static final Logger log = LoggerFactory.getLogger(Snapshots.class);
+
+  /** Bytes of the file in one message. etcd's. */
+  private static final int BLOB_BYTES = 32 << 10;
+
+  private final RevisionLog revisionLog;
+  private final KeyIndex index;
+  private final Pruner pruner;
+  private final Identity identity;
+  private final StoreSize size;
+  private final Path folder;
+  private final ExecutorService threads;
+
+  /**
+   * Creates the sender.
+   *
+   * @param folder for the temporary files, each as large as the store
+   * @param threads one for each concurrent snapshot; rejects further ones
+   */
+  public Snapshots(
+      RevisionLog revisionLog,
+      KeyIndex index,
+      Pruner pruner,
+      Identity identity,
+      StoreSize size,
+      Path folder,
+      ExecutorService threads) {
+    this.revisionLog = revisionLog;
+    this.index = index;
+    this.pruner = pruner;
+    this.identity = identity;
+    this.size = size;
+    this.folder = folder;
+    this.threads = threads;
+  }
+
+  /** M-6. */
+  public void send(StreamObserver<SnapshotResponse> reply) {
+    SnapshotCall call =
+        new SnapshotCall((ServerCallStreamObserver<SnapshotResponse>) reply, System::nanoTime);
+    try {
+      threads.execute(() -> serve(call));
+    } catch (RejectedExecutionException e) {
+      call.fail(EtcdError.TOO_MANY_REQUESTS.exception());
+    }
+  }
+
+  private void serve(SnapshotCall call) {
+    try (TempFile temp = TempFile.open(folder, size.bytesInUse())) {
+      write(temp);
+      stream(call, temp.channel());
+    } catch (InterruptedException e) {
+      call.fail(EtcdError.STOPPED.exception());
+    } catch (TempFile.FullException e) {
+      log.atError().addKeyValue("error", e.getMessage()).log("a snapshot found no room");
+      call.fail(EtcdError.SNAPSHOT_NO_SPACE.exception());
+    } catch (LogException | IOException | RuntimeException e) {
+      fail(call, e);
+    }
+  }
+
+  private void fail(SnapshotCall call, Exception e) {
+    if (threads.isShutdown()) {
+      call.fail(EtcdError.STOPPED.exception());
+      return;
+    }
+    log.atError().setCause(e).log("a snapshot failed");
+    boolean later = e instanceof LogException && !(e instanceof LogException.Corrupt);
+    call.fail((later ? EtcdError.TIMED_OUT : EtcdError.INTERNAL).exception());
+  }
+
+  private void write(TempFile temp) throws LogException, IOException {
+    try (var _ = pruner.hold()) {
+      SnapshotFile snapshot = new SnapshotFile(temp, index.view(), identity);
+      revisionLog.scanUnpruned(snapshot);
+      snapshot.finish();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static void stream(SnapshotCall call, FileChannel file)
+      throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    MessageDigest sha256 = sha256();
+    long total = file.size();
+    long sent = 0;
+    call.startTimeFor(total);
+    while (sent < total && call.awaitRoom()) {
+      byte[] blob = new byte[(int) Math.min(BLOB_BYTES, total - sent)];
+      read(file, blob, sent);
+      sha256.update(blob);
+      sent += blob.length;
+      call.send(response(total - sent, UnsafeByteOperations.unsafeWrap(blob)));
+    }
+    if (sent < total || !call.awaitRoom()) {
+      log.atWarn()
+          .addKeyValue("bytes", sent)
+          .addKeyValue("of", total)
+          .log("a client did not take the whole snapshot");
+      call.fail(EtcdError.TIMED_OUT.exception());
+      return;
+    }
+    call.send(response(0, ByteString.copyFrom(sha256.digest())));
+    call.complete();
+    log.atInfo()
+        .addKeyValue("bytes", total)
+        .addKeyValue("millis", (System.nanoTime() - started) / 1_000_000)
+        .log("sent a snapshot");
+  }
+
+  private static void read(FileChannel file, byte[] blob, long position) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(blob);
+    while (bytes.hasRemaining()) {
+      if (file.read(bytes, position + bytes.position()) < 0) {
+        throw new IOException("the file ends before its end");
+      }
+    }
+  }
+
+  private static SnapshotResponse response(long remaining, ByteString blob) {
+    return SnapshotResponse.newBuilder()
+        .setRemainingBytes(remaining)
+        .setBlob(blob)
+        .setVersion(Version.ETCD_STORAGE)
+        .build();
+  }
+
+  static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+}

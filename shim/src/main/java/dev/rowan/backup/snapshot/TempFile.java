@@ -1,0 +1,128 @@
+package dev.rowan.backup.snapshot;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * A temporary file without a name. It is deleted right after it is opened, so its space is freed
+ * when it is closed, even if the process is killed. Only its owner can read it.
+ *
+ * <p>It leaves some space on the disk for the database. Not thread safe.
+ */
+public final class TempFile implements AutoCloseable {
+  /** Bytes that stay free on the disk, for a minute of writes of a busy database. */
+  static final long FREE_BYTES_MIN = 64L << 20;
+
+  /**
+   * Bytes after which the file is synced. Writing back more at once would delay the commits of a
+   * database on the same disk.
+   */
+  private static final long UNSYNCED_BYTES = 1L << 20;
+
+  /** Bytes to free at a time. */
+  private static final long FREED_BYTES = 32L << 20;
+
+  private final FileChannel channel;
+  private final FileStore disk;
+  private final Path folder;
+  private long written;
+
+  private TempFile(FileChannel channel, FileStore disk, Path folder) {
+    this.channel = channel;
+    this.disk = disk;
+    this.folder = folder;
+  }
+
+  /** The disk has no space for the file. */
+  static final class FullException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private FullException(Path folder, long free, long needed) {
+      super(
+          folder
+              + " has "
+              + free
+              + " bytes free; "
+              + needed
+              + " are needed, of which "
+              + FREE_BYTES_MIN
+              + " stay free");
+    }
+  }
+
+  /**
+   * Opens a file.
+   *
+   * @param bytes the expected size
+   * @throws FullException if the disk has no space for that
+   */
+  public static TempFile open(Path folder, long bytes) throws IOException {
+    FileStore disk = Files.getFileStore(folder);
+    check(disk, folder, bytes);
+    Path file = Files.createTempFile(folder, "rowan-snapshot-", ".tmp");
+    try {
+      FileChannel channel =
+          FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+      return new TempFile(channel, disk, folder);
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  private static void check(FileStore disk, Path folder, long bytes) throws IOException {
+    long free = disk.getUsableSpace();
+    if (free - bytes < FREE_BYTES_MIN) {
+      throw new FullException(folder, free, bytes + FREE_BYTES_MIN);
+    }
+  }
+
+  public FileChannel channel() {
+    return channel;
+  }
+
+  /**
+   * Appends bytes.
+   *
+   * @throws FullException if the disk has become too full
+   */
+  public void write(ByteBuffer bytes) throws IOException {
+    int size = bytes.remaining();
+    while (bytes.hasRemaining()) {
+      channel.write(bytes);
+    }
+    written(size);
+  }
+
+  /**
+   * Counts bytes that were written to the channel, and syncs the file from time to time.
+   *
+   * @throws FullException if the disk has become too full
+   */
+  void written(long bytes) throws IOException {
+    boolean due = written / UNSYNCED_BYTES != (written + bytes) / UNSYNCED_BYTES;
+    written += bytes;
+    if (due) {
+      check(disk, folder, 0);
+      channel.force(false);
+    }
+  }
+
+  /**
+   * Frees the space in pieces. The file system may discard each on the disk, which delays commits
+   * meanwhile.
+   */
+  @Override
+  public void close() throws IOException {
+    try (channel) {
+      for (long size = channel.size() - FREED_BYTES; size > 0; size -= FREED_BYTES) {
+        channel.truncate(size);
+        channel.force(false);
+      }
+    }
+  }
+}

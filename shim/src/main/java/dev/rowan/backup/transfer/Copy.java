@@ -1,0 +1,120 @@
+package dev.rowan.backup.transfer;
+
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotBucket;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.StoppedStore;
+import dev.rowan.store.history.PastImage;
+import dev.rowan.store.history.PastRefusal;
+import io.grpc.StatusRuntimeException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies a store of Rowan from one database into another: all revisions, leases, users, roles and
+ * alarms. The source is read in one snapshot. If it isn't a file, servers may use it meanwhile.
+ */
+public final class Copy {
+  private Copy() {}
+
+  /**
+   * Copies a store.
+   *
+   * @param at copies it as it was then, without earlier revisions; null for all of them
+   * @throws SnapshotException if the source doesn't exist, the target isn't empty, or anything
+   *     fails. The target stays empty then, unless the message says otherwise
+   */
+  public static RestoreReport copy(
+      Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws SnapshotException {
+    try (StoppedStore store =
+            at == null ? StoppedStore.open(from, from.spoolFolder()) : StoppedStore.openPast(from);
+        RestoreTarget target = RestoreTarget.open(to)) {
+      RevisionLog source = store.log();
+      Reading reading = new Reading(target, progress);
+      if (at == null) {
+        source.scan(Long.MAX_VALUE, reading);
+      } else {
+        PastImage.of(source, at).scan(reading);
+      }
+      Head head = reading.head;
+      if (head == null) {
+        throw new IllegalStateException("a scan without a head");
+      }
+      return target.finish(head.revision(), head.compactRevision());
+    } catch (Unwritten e) {
+      throw new SnapshotException(Restore.explain(e.why, to.toString()), e.why);
+    } catch (LogException e) {
+      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+    } catch (StatusRuntimeException e) {
+      throw new SnapshotException(PastRefusal.textOf(e), e);
+    }
+  }
+
+  /**
+   * Writing to the target failed. Ends the scan of the source, which allows no checked exception.
+   */
+  private static final class Unwritten extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final LogException why;
+
+    private Unwritten(LogException why) {
+      super(why);
+      this.why = why;
+    }
+  }
+
+  private static final class Reading implements RevisionLog.ScanVisitor {
+    private final RestoreTarget target;
+    private final Progress progress;
+    private @Nullable Head head;
+    private long revision;
+
+    private Reading(RestoreTarget target, Progress progress) {
+      this.target = target;
+      this.progress = progress;
+    }
+
+    @Override
+    public boolean head(Head found) {
+      head = found;
+      revision = found.revision();
+      return true;
+    }
+
+    @Override
+    public void meta(MetaRow row) {
+      if (SnapshotBucket.of(row.bucket()) != null) {
+        unchecked(() -> target.add(row));
+      }
+    }
+
+    @Override
+    public void row(LogRow row) {
+      unchecked(() -> target.add(row));
+      progress.at(row.revision(), revision);
+    }
+  }
+
+  /** Writes to the target. */
+  private interface Write {
+    void run() throws LogException;
+  }
+
+  private static void unchecked(Write write) {
+    try {
+      write.run();
+    } catch (LogException e) {
+      throw new Unwritten(e);
+    }
+  }
+}

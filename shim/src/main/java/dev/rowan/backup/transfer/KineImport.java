@@ -1,0 +1,120 @@
+package dev.rowan.backup.transfer;
+
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.dialects.KineTable;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.cluster.Origin;
+import dev.rowan.store.lease.LeaseRows;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Imports kine's current keys from its database, with the revisions at which they were created and
+ * last changed. The new store is compacted at kine's newest revision.
+ *
+ * <p>The id of a lease in kine is its time to live. The import grants a lease with the same id, so
+ * that its keys live for that time from the import on, and clients can use the id as before.
+ */
+public final class KineImport {
+  private KineImport() {}
+
+  /**
+   * Imports kine's keys.
+   *
+   * @param from the database with kine's table
+   * @throws SnapshotException if there is no table, the target isn't empty, or anything fails. The
+   *     target stays empty then, unless the message says otherwise
+   */
+  public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
+      throws SnapshotException {
+    return read(from, to, progress, (table, openedNanos) -> {});
+  }
+
+  /**
+   * The same, but refuses a kine that still writes: what it wrote after the import would be lost.
+   *
+   * @param quiet for how long nothing may be written
+   */
+  static RestoreReport readIdle(Endpoint from, Endpoint to, Duration quiet)
+      throws SnapshotException {
+    return read(
+        from,
+        to,
+        Progress.IGNORED,
+        (table, openedNanos) -> {
+          pause(quiet.minusNanos(System.nanoTime() - openedNanos));
+          if (from.kineRevision() != table.revision()) {
+            throw new SnapshotException(
+                "a kine still writes to " + from + ": stop it, and start Rowan again");
+          }
+        });
+  }
+
+  private static void pause(Duration time) throws SnapshotException {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SnapshotException("interrupted", e);
+    }
+  }
+
+  /** Runs after everything was written, and before it is committed. */
+  private interface LastCheck {
+    /**
+     * Checks the source.
+     *
+     * @param openedNanos when the table was read first, in {@link System#nanoTime}
+     */
+    void check(KineTable table, long openedNanos) throws LogException, SnapshotException;
+  }
+
+  private static RestoreReport read(
+      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck) throws SnapshotException {
+    try (KineTable table = from.openKine()) {
+      if (table.revision() < 1) {
+        throw new SnapshotException("kine's table in " + from + " is empty");
+      }
+      return write(from, table, to, progress, lastCheck);
+    } catch (LogException e) {
+      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+    }
+  }
+
+  private static RestoreReport write(
+      Endpoint from, KineTable table, Endpoint to, Progress progress, LastCheck lastCheck)
+      throws LogException, SnapshotException {
+    long opened = System.nanoTime();
+    try (RestoreTarget target = RestoreTarget.open(to)) {
+      Set<Long> leases = new TreeSet<>();
+      table.rows(row -> {
+        target.add(row);
+        if (row.leaseId() != 0) {
+          leases.add(row.leaseId());
+        }
+        progress.at(row.revision(), table.revision());
+      });
+      for (long seconds : leases) {
+        target.add(
+            new MetaRow(LeaseRows.BUCKET, LeaseRows.id(seconds), LeaseRows.blob(seconds, seconds)));
+      }
+      target.add(origin(from, table.revision()).row());
+      lastCheck.check(table, opened);
+      return target.finish(table.revision(), table.revision());
+    }
+  }
+
+  private static Origin origin(Endpoint from, long revision) {
+    String place =
+        from instanceof Endpoint.Sqlite(Path file) ? file.toAbsolutePath().toString() : "";
+    return new Origin(Origin.Program.KINE, revision, revision, place);
+  }
+}

@@ -1,0 +1,155 @@
+package dev.rowan.backup.transfer;
+
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.HashKVResponse;
+import dev.rowan.proto.etcdserverpb.SnapshotResponse;
+import dev.rowan.store.maintenance.KvHash;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Imports from a running etcd, by a snapshot that has all revisions, leases, users and roles.
+ * Afterwards it compares etcd's HashKV with that of the imported store. If the user may not take
+ * snapshots, or wants only some keys, it reads the current keys instead ({@link RangeImport}).
+ */
+public final class LiveImport {
+  /** The longest time to wait for the next part of a snapshot. */
+  private static final int PART_SECONDS = 120;
+
+  private LiveImport() {}
+
+  /**
+   * Imports from etcd.
+   *
+   * @throws SnapshotException if the target isn't empty, or anything fails. The target stays empty
+   *     then, unless the message says otherwise
+   */
+  public static Imported read(LiveSource from, Endpoint to, Progress progress)
+      throws SnapshotException {
+    try {
+      RestoreTarget.checkEmpty(to);
+    } catch (LogException e) {
+      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+    }
+    try (LiveEtcd etcd = LiveEtcd.connect(from)) {
+      if (from.prefix().isEmpty()) {
+        Optional<Imported> imported = bySnapshot(etcd, to, progress);
+        if (imported.isPresent()) {
+          return imported.get();
+        }
+      }
+      return RangeImport.read(etcd, from.prefix(), to, progress);
+    }
+  }
+
+  /** Returns empty if the user may not take snapshots. */
+  private static Optional<Imported> bySnapshot(LiveEtcd etcd, Endpoint to, Progress progress)
+      throws SnapshotException {
+    try (TempFile temp = TempFile.open(existing(to.spoolFolder()), 0)) {
+      if (!download(etcd, temp, progress.firstHalf())) {
+        return Optional.empty();
+      }
+      RestoreReport report =
+          Restore.restoreHashed(
+              temp.channel(), "the snapshot of " + etcd, to, progress.secondHalf());
+      return Optional.of(new Imported(report, compare(etcd, report)));
+    } catch (IOException e) {
+      throw new SnapshotException("writing a snapshot to a file: " + e.getMessage(), e);
+    }
+  }
+
+  /** The nearest existing parent folder. A failed import leaves no new folders behind. */
+  static Path existing(Path folder) {
+    Path found = folder.toAbsolutePath();
+    while (!Files.isDirectory(found) && found.getParent() != null) {
+      found = found.getParent();
+    }
+    return found;
+  }
+
+  private static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)
+      throws IOException, SnapshotException {
+    BlockingClientCall<?, SnapshotResponse> parts = etcd.snapshot();
+    try {
+      long bytes = 0;
+      SnapshotResponse part = parts.read(PART_SECONDS, TimeUnit.SECONDS);
+      while (part != null) {
+        for (ByteBuffer blob : part.getBlob().asReadOnlyByteBufferList()) {
+          temp.write(blob);
+        }
+        bytes += part.getBlob().size();
+        progress.at(bytes, bytes + part.getRemainingBytes());
+        part = parts.read(PART_SECONDS, TimeUnit.SECONDS);
+      }
+      return true;
+    } catch (StatusException e) {
+      return refused(etcd, e);
+    } catch (TimeoutException e) {
+      throw new SnapshotException(
+          "a snapshot at " + etcd + ": nothing came for " + PART_SECONDS + " s", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SnapshotException("interrupted", e);
+    } finally {
+      parts.cancel("no more is wanted", null);
+    }
+  }
+
+  /** Returns false if the user may not take snapshots, but perhaps read keys. Else throws. */
+  private static boolean refused(LiveEtcd etcd, StatusException e) throws SnapshotException {
+    if (LiveEtcd.notServed(e.getStatus())) {
+      throw new SnapshotException(
+          etcd
+              + " serves no snapshots. If it is a kine, name its database: --from kine:ENDPOINT."
+              + " Else name the keys that are wanted: --prefix",
+          e);
+    }
+    if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED) {
+      return false;
+    }
+    throw etcd.failed("a snapshot", e);
+  }
+
+  /** Compares etcd's hash of its keys with that of the imported ones. */
+  private static String compare(LiveEtcd etcd, RestoreReport report) throws SnapshotException {
+    KvHash ours = report.hash();
+    if (ours == null) {
+      return notCompared("the source was restored with --bump-revision");
+    }
+    HashKVResponse theirs;
+    try {
+      theirs = etcd.hash(ours.revision());
+    } catch (StatusRuntimeException e) {
+      return notCompared(e.getStatus().getCode() + ": " + e.getStatus().getDescription());
+    }
+    if (theirs.getCompactRevision() != ours.compactRevision()) {
+      return notCompared("it was compacted meanwhile");
+    }
+    if (theirs.getHash() != ours.hash()) {
+      throw new SnapshotException(
+          "%s has another HashKV at revision %d (%08x) than its source (%08x): delete what is there"
+              .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
+    }
+    return "HashKV at revision %d is the source's: %08x".formatted(ours.revision(), ours.hash());
+  }
+
+  private static String notCompared(String why) {
+    return "the snapshot's SHA-256 was right; not compared by HashKV too: " + why;
+  }
+}

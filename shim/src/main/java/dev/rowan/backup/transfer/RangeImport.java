@@ -1,0 +1,171 @@
+package dev.rowan.backup.transfer;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.lease.LeaseRows;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Imports keys as they are at one revision, with their revisions, versions and leases. The new
+ * store is compacted at that revision. etcd returns keys in key order, while the store takes them
+ * in revision order. So they wait in a temporary file. Not thread safe.
+ */
+final class RangeImport {
+  private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
+
+  /** Keys in a page. With the largest values that etcd accepts by default, they take 150 MB. */
+  private static final int PAGE_KEYS = 100;
+
+  /** The place of a key in the temporary file. */
+  private record Waiting(long modRevision, long position, int bytes) {}
+
+  private final LiveEtcd etcd;
+  private final TempFile temp;
+  private final Progress progress;
+  private final List<Waiting> waiting = new ArrayList<>();
+  private final Map<Long, Long> leaseSeconds = new TreeMap<>();
+  private long revision;
+
+  private RangeImport(LiveEtcd etcd, TempFile temp, Progress progress) {
+    this.etcd = etcd;
+    this.temp = temp;
+    this.progress = progress;
+  }
+
+  static Imported read(LiveEtcd etcd, ByteString prefix, Endpoint to, Progress progress)
+      throws SnapshotException {
+    try (TempFile temp = TempFile.open(LiveImport.existing(to.spoolFolder()), 0)) {
+      RangeImport ranges = new RangeImport(etcd, temp, progress);
+      ranges.collect(prefix);
+      return new Imported(
+          ranges.write(to),
+          "these are keys as they were at revision "
+              + ranges.revision
+              + ", with their revisions; older revisions, users and roles were not taken over");
+    } catch (StatusRuntimeException e) {
+      throw etcd.failed("reading keys", e);
+    } catch (LogException e) {
+      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+    } catch (IOException e) {
+      throw new SnapshotException("keeping keys in a file: " + e, e);
+    }
+  }
+
+  private void collect(ByteString prefix) throws IOException {
+    ByteString end = KeyRange.endOf(prefix);
+    ByteString from = prefix.isEmpty() ? LOWEST_KEY : prefix;
+    boolean more = true;
+    while (more) {
+      RangeResponse page =
+          etcd.range(
+              RangeRequest.newBuilder()
+                  .setKey(from)
+                  .setRangeEnd(end)
+                  .setRevision(revision)
+                  .setLimit(PAGE_KEYS)
+                  .build());
+      if (revision == 0) {
+        revision = page.getHeader().getRevision();
+      }
+      for (KeyValue kv : page.getKvsList()) {
+        store(kv);
+      }
+      long left = page.getCount() - page.getKvsCount();
+      progress.at(waiting.size(), waiting.size() + Math.max(0, left));
+      more = page.getMore() && page.getKvsCount() > 0;
+      if (more) {
+        from = page.getKvs(page.getKvsCount() - 1).getKey().concat(LOWEST_KEY);
+      }
+    }
+  }
+
+  private void store(KeyValue kv) throws IOException {
+    byte[] bytes = kv.toByteArray();
+    waiting.add(new Waiting(kv.getModRevision(), temp.channel().position(), bytes.length));
+    temp.write(ByteBuffer.wrap(bytes));
+    if (kv.getLease() != 0 && !leaseSeconds.containsKey(kv.getLease())) {
+      leaseSeconds.put(kv.getLease(), ttlSeconds(kv.getLease()));
+    }
+  }
+
+  private RestoreReport write(Endpoint to) throws LogException, IOException, SnapshotException {
+    waiting.sort(
+        Comparator.comparingLong(Waiting::modRevision).thenComparingLong(Waiting::position));
+    try (RestoreTarget target = RestoreTarget.open(to)) {
+      long last = 0;
+      int sub = 0;
+      for (Waiting next : waiting) {
+        sub = next.modRevision() == last ? sub + 1 : 0;
+        last = next.modRevision();
+        if (sub > RowId.SUB_MAX || last > RowId.REVISION_MAX) {
+          throw new SnapshotException(
+              "revision " + last + ", or the number of its keys, is more than Rowan can hold");
+        }
+        target.add(row(RowId.of(last, sub), KeyValue.parseFrom(read(next))));
+      }
+      for (Map.Entry<Long, Long> lease : leaseSeconds.entrySet()) {
+        target.add(
+            new MetaRow(
+                LeaseRows.BUCKET,
+                LeaseRows.id(lease.getKey()),
+                LeaseRows.blob(lease.getKey(), lease.getValue())));
+      }
+      return target.finish(revision, revision);
+    }
+  }
+
+  private byte[] read(Waiting key) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(key.bytes());
+    while (bytes.hasRemaining()) {
+      if (temp.channel().read(bytes, key.position() + bytes.position()) < 0) {
+        throw new IOException("the file became shorter");
+      }
+    }
+    return bytes.array();
+  }
+
+  private static LogRow row(long id, KeyValue kv) {
+    return new LogRow(
+        id,
+        kv.getKey(),
+        kv.getValue(),
+        kv.getCreateRevision(),
+        // kine reports no versions.
+        Math.max(1, kv.getVersion()),
+        kv.getLease());
+  }
+
+  /** The time to live of a lease. kine doesn't serve leases; there, it is the id. */
+  private long ttlSeconds(long lease) {
+    try {
+      // etcd returns -1 if the lease has expired since its keys were read.
+      return Math.max(1, etcd.lease(lease).getGrantedTTL());
+    } catch (StatusRuntimeException e) {
+      if (LiveEtcd.notServed(e.getStatus())) {
+        return lease;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package dev.rowan.base.etcd;
+
+import com.google.protobuf.ByteString;
+
+/** Chooses keys of a range by what they contain, or by the namespace of Kubernetes. Immutable. */
+public final class KeySelection {
+  /** Before a namespace's own name. */
+  private static final byte[] NAMESPACES = ByteString.copyFromUtf8("/namespaces/").toByteArray();
+
+  /** Slashes before the name of an object in a namespace: /registry/pods/default/name. */
+  private static final int SLASHES_MIN = 4;
+
+  private final byte[] containing;
+  private final byte[] namespace;
+
+  /**
+   * Creates a filter. An empty parameter leaves out no key.
+   *
+   * @param containing bytes that a key must contain
+   * @param namespace the namespace to which an object must belong, or which it must be
+   */
+  public KeySelection(ByteString containing, String namespace) {
+    this.containing = containing.toByteArray();
+    this.namespace = ByteString.copyFromUtf8(namespace).toByteArray();
+  }
+
+  /** Bytes that every key that passes contains. A database can search for them. */
+  public ByteString required() {
+    return containing.length >= namespace.length
+        ? ByteString.copyFrom(containing)
+        : ByteString.copyFromUtf8("/").concat(ByteString.copyFrom(namespace));
+  }
+
+  /** Whether a key passes. */
+  public boolean passes(byte[] key) {
+    return contains(key) && (namespace.length == 0 || isInNamespace(key));
+  }
+
+  private boolean contains(byte[] key) {
+    for (int at = 0; at + containing.length <= key.length; at++) {
+      if (isAt(key, at, containing)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The namespace stands before the last slash, as in /registry/services/specs/default/web. */
+  private boolean isInNamespace(byte[] key) {
+    int name = lastSlash(key, key.length);
+    int start = name - namespace.length;
+    if (start > 0 && key[start - 1] == '/' && isAt(key, start, namespace)) {
+      return slashes(key) >= SLASHES_MIN && !isGroupBefore(key, start - 1);
+    }
+    int itself = name + 1 - NAMESPACES.length;
+    return itself >= 0
+        && isAt(key, itself, NAMESPACES)
+        && key.length - name - 1 == namespace.length
+        && isAt(key, name + 1, namespace);
+  }
+
+  /**
+   * Whether an API group stands before a slash, as in /registry/example.com/tenants/acme. Then a
+   * resource follows, not a namespace. The name of a resource has no dot.
+   */
+  private static boolean isGroupBefore(byte[] key, int slash) {
+    for (int at = lastSlash(key, slash) + 1; at < slash; at++) {
+      if (key[at] == '.') {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Compares from the end: namespaces often begin alike, and a search may pass a million keys. */
+  private static boolean isAt(byte[] key, int at, byte[] part) {
+    for (int i = part.length - 1; i >= 0; i--) {
+      if (key[at + i] != part[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static int lastSlash(byte[] key, int before) {
+    int at = before - 1;
+    while (at >= 0 && key[at] != '/') {
+      at--;
+    }
+    return at;
+  }
+
+  private static int slashes(byte[] key) {
+    int count = 0;
+    for (byte each : key) {
+      count += each == '/' ? 1 : 0;
+    }
+    return count;
+  }
+}

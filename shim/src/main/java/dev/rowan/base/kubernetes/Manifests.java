@@ -1,0 +1,270 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manifests that bring objects back by {@code kubectl apply}. What Kubernetes makes itself is left
+ * out: fields that it assigns, and objects whose controller is among the others. Not thread-safe.
+ */
+public final class Manifests {
+  private static final Comparator<KubernetesObject> ORDER =
+      Comparator.comparingInt(ManifestOrder::rank)
+          .thenComparing(KubernetesObject::apiVersion)
+          .thenComparing(KubernetesObject::kind)
+          .thenComparing(KubernetesObject::namespace)
+          .thenComparing(KubernetesObject::name);
+
+  /** Bytes of heap that a name in a set takes, without its characters. */
+  private static final int NAME_BYTES = 80;
+
+  private static final String CANNOT_DECODE = "Rowan can't decode it";
+
+  private final boolean showSecrets;
+  private final List<KubernetesObject> objects = new ArrayList<>();
+
+  /** Uids of objects that exist already. */
+  private final Set<String> existing = new HashSet<>();
+
+  /** The same objects by {@link #place}. One that was made again has another uid than before. */
+  private final Set<String> existingPlaces = new HashSet<>();
+
+  /** Uids of these, and of those that the manifests bring back. */
+  private final Set<String> present = new HashSet<>();
+
+  /**
+   * Names of the PersistentVolumes that the manifests bring back. Claims lose any other volume: if
+   * it exists, it is still bound to the deleted claim.
+   */
+  private final Set<String> volumes = new HashSet<>();
+
+  /** Services that select pods, as namespace/name: a controller keeps their Endpoints. */
+  private final Set<String> services = new HashSet<>();
+
+  private long bytes;
+
+  /** How many objects were encrypted, by the provider. */
+  private final Map<String, Integer> encrypted = new TreeMap<>();
+
+  private int inCbor;
+
+  /** Keys whose values look like objects, but have no kind that Rowan could read. */
+  private final Set<String> unreadable = new TreeSet<>();
+
+  /**
+   * @param showSecrets whether Secrets have their values. Without, kube-apiserver refuses them.
+   */
+  public Manifests(boolean showSecrets) {
+    this.showSecrets = showSecrets;
+  }
+
+  /** Adds an object to bring back. */
+  public void add(KubernetesObject object) {
+    String provider = object.encryption();
+    if (provider != null) {
+      if (encrypted.merge(provider, 1, Integer::sum) == 1) {
+        bytes += NAME_BYTES + provider.length();
+      }
+    } else {
+      expect(object);
+      JsonObject tree = object.tree();
+      if (tree == null || !GeneratedObjects.contains(object, tree)) {
+        objects.add(object);
+        bytes += object.bytes();
+      }
+    }
+  }
+
+  /**
+   * Notes an object to bring back without keeping it. Once all others are known, the caller adds it
+   * unless it {@link #isControlled}.
+   */
+  public void expect(KubernetesObject object) {
+    note(object);
+    JsonObject volume = object.is("", "PersistentVolume") ? object.tree() : null;
+    if (volume != null && !GeneratedObjects.contains(object, volume)) {
+      keep(volumes, object.name());
+    }
+  }
+
+  /** Notes a wanted value that is no {@link KubernetesObject}. A comment says if it may be one. */
+  public void skip(ByteString key, ByteString value) {
+    if (value.startsWith(Lookalikes.CBOR)) {
+      inCbor++;
+    } else if (Lookalikes.mayBeObject(value) || Lookalikes.mayBeSecret(key, value)) {
+      keep(unreadable, Undecoded.name(key));
+    }
+  }
+
+  /** Bytes of the objects and names that are kept. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Notes an object that exists where the manifests will be applied. Owner references to it stay.
+   * All others are dropped, since an object that is made again has another uid.
+   */
+  public void addOwner(KubernetesObject object) {
+    keep(existing, object.uid());
+  }
+
+  /** Notes an object that exists, as {@link #addOwner} does, and leaves out what it makes. */
+  public void addExisting(KubernetesObject object) {
+    addOwner(object);
+    keep(existingPlaces, place(object.kind(), object.namespace(), object.name()));
+    note(object);
+  }
+
+  private void keep(Set<String> names, String name) {
+    if (names.add(name)) {
+      bytes += NAME_BYTES + name.length();
+    }
+  }
+
+  private static String place(String kind, String namespace, String name) {
+    return kind + "/" + namespace + "/" + name;
+  }
+
+  private void note(KubernetesObject object) {
+    keep(present, object.uid());
+    if (object.is("", "Service")) {
+      JsonObject tree = object.tree();
+      if (tree != null && !Json.object(tree, "spec", "selector").isEmpty()) {
+        keep(services, object.namespace() + "/" + object.name());
+      }
+    }
+  }
+
+  /**
+   * The documents of a YAML stream, in the order to apply them: each ends with a line break, and
+   * {@code ---} belongs between them. They are made one by one as the stream is read.
+   */
+  public Stream<String> documents() {
+    // A stream that sorts would make all documents before its iterator returns the first.
+    objects.sort(ORDER);
+    return Stream.concat(
+        objects.stream().map(this::document).filter(Objects::nonNull), leftOut().stream());
+  }
+
+  private List<String> leftOut() {
+    List<String> comments = new ArrayList<>();
+    encrypted.forEach((provider, count) ->
+        comments.add(
+            "# Left out: %d objects that kube-apiserver has encrypted with %s.\n"
+                .formatted(count, provider)));
+    if (inCbor > 0) {
+      comments.add("# Left out: %d objects in CBOR, which Rowan can't decode.\n".formatted(inCbor));
+    }
+    unreadable.forEach(key -> comments.add(leftOut(CANNOT_DECODE, key)));
+    return comments;
+  }
+
+  private @Nullable String document(KubernetesObject object) {
+    if (isControlled(object) || hasController(object)) {
+      return null;
+    }
+    try {
+      return document(object, object.decode());
+    } catch (IOException e) {
+      return leftOut(CANNOT_DECODE, object.title());
+    } catch (LimitException e) {
+      return leftOut(String.valueOf(e.getMessage()), object.title());
+    }
+  }
+
+  private String document(KubernetesObject object, JsonObject tree) {
+    keepOwners(Json.object(tree, "metadata"));
+    if (object.is("", "PersistentVolumeClaim")
+        && !volumes.contains(Json.text(Json.object(tree, "spec"), "volumeName"))) {
+      Json.object(tree, "spec").remove("volumeName");
+    }
+    boolean hidden = !showSecrets && object.isSecret();
+    if (hidden) {
+      SecretValues.hideCopies(tree); // first, because a token is among the fields that go
+    }
+    ServerFields.remove(object, tree);
+    ServedVersion.replace(tree);
+    String comments = hidden ? hideValues(tree) : "";
+    return comments + YamlPrinter.print(tree);
+  }
+
+  /** Returns comments that say what the manifest of the Secret lacks. */
+  private static String hideValues(JsonObject secret) {
+    String comments = "";
+    if (SecretValues.hide(secret)) {
+      comments += "# The values are hidden. kube-apiserver refuses this Secret without them.\n";
+    }
+    if (SecretValues.removeCopies(secret)) {
+      comments += "# Left out: annotations of this Secret that may hold its values.\n";
+    }
+    return comments;
+  }
+
+  /** A line break in a name would end the comment, and the rest would be applied. */
+  private static String leftOut(String reason, String name) {
+    String line = ControlCharacters.replace(name, _ -> "?");
+    return "# Left out, because " + reason + ": " + line + "\n";
+  }
+
+  /**
+   * Whether an object has a controller that makes it again. What holds data of its own isn't left
+   * to it.
+   */
+  public static boolean hasMaker(KubernetesObject object) {
+    return !object.controller().uid().isEmpty()
+        && !object.is("", "Secret")
+        && !object.is("", "ConfigMap")
+        && !object.is("", "PersistentVolumeClaim");
+  }
+
+  /** Whether the controller that makes the object again exists, or comes back too. */
+  public boolean isControlled(KubernetesObject object) {
+    Metadata.Controller controller = object.controller();
+    return hasMaker(object)
+        && (present.contains(controller.uid()) || existsAgain(controller, object.namespace()));
+  }
+
+  /** A controller is in the namespace of its objects, or in none. */
+  private boolean existsAgain(Metadata.Controller controller, String namespace) {
+    return Stream.of(namespace, "")
+        .map(each -> place(controller.kind(), each, controller.name()))
+        .anyMatch(existingPlaces::contains);
+  }
+
+  private boolean hasController(KubernetesObject object) {
+    return object.is("", "Endpoints")
+        && services.contains(object.namespace() + "/" + object.name());
+  }
+
+  private void keepOwners(JsonObject metadata) {
+    if (metadata.get("ownerReferences") instanceof JsonArray owners) {
+      JsonArray kept = new JsonArray();
+      for (JsonElement owner : owners) {
+        if (owner instanceof JsonObject reference
+            && existing.contains(Json.text(reference, "uid"))) {
+          kept.add(owner);
+        }
+      }
+      if (kept.isEmpty()) {
+        metadata.remove("ownerReferences");
+      } else {
+        metadata.add("ownerReferences", kept);
+      }
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package dev.rowan.base.kubernetes;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A message: its fields, and how Go prints them. */
+record MessageType(List<Field> fields) {
+  MessageType {
+    fields = List.copyOf(fields);
+  }
+
+  /** How many values a field holds. */
+  enum Count {
+    ONE,
+    LIST,
+    MAP
+  }
+
+  /** What a single value is. */
+  enum Kind {
+    STRING,
+    INTEGER,
+    BOOLEAN,
+    FLOAT,
+    BYTES,
+    /** A message that is a list of strings. */
+    STRINGS,
+    TIME,
+    MICRO_TIME,
+    DURATION,
+    QUANTITY,
+    INT_OR_STRING,
+    /** JSON as bytes. */
+    RAW,
+    /** A schema, or whether anything is allowed. */
+    SCHEMA_OR_BOOLEAN,
+    /** A schema, or a list. */
+    SCHEMA_OR_LIST,
+    MESSAGE;
+
+    static Kind of(char letter) {
+      return switch (letter) {
+        case 's' -> STRING;
+        case 'i' -> INTEGER;
+        case 'b' -> BOOLEAN;
+        case 'f' -> FLOAT;
+        case 'y' -> BYTES;
+        case 'L' -> STRINGS;
+        case 'T' -> TIME;
+        case 'U' -> MICRO_TIME;
+        case 'D' -> DURATION;
+        case 'Q' -> QUANTITY;
+        case 'I' -> INT_OR_STRING;
+        case 'R' -> RAW;
+        case 'B' -> SCHEMA_OR_BOOLEAN;
+        case 'A' -> SCHEMA_OR_LIST;
+        default -> MESSAGE;
+      };
+    }
+  }
+
+  /**
+   * A field.
+   *
+   * @param name in JSON; empty if the message's own fields are printed in its place
+   * @param omitEmpty Go's omitempty: a zero, an empty text or list, or no pointer isn't printed
+   * @param omitZero Go's omitzero: a time without a value isn't printed either
+   * @param pointer without a value, null is printed instead of a zero
+   * @param message the number of the message, if there is one
+   */
+  record Field(
+      int number,
+      String name,
+      boolean omitEmpty,
+      boolean omitZero,
+      boolean pointer,
+      Count count,
+      Kind kind,
+      int message) {
+
+    /** Parses NUMBER:NAME:TYPE. */
+    static Field parse(String text) {
+      String[] parts = text.split(":", -1);
+      String type = parts[2];
+      boolean omitEmpty = false;
+      boolean omitZero = false;
+      boolean pointer = false;
+      Count count = Count.ONE;
+      int at = 0;
+      while ("?!*[{".indexOf(type.charAt(at)) >= 0) {
+        switch (type.charAt(at)) {
+          case '?' -> omitEmpty = true;
+          case '!' -> omitZero = true;
+          case '*' -> pointer = true;
+          case '[' -> count = Count.LIST;
+          default -> count = Count.MAP;
+        }
+        at++;
+      }
+      Kind kind = Kind.of(type.charAt(at));
+      String message = type.substring(kind == Kind.MESSAGE ? at : at + 1);
+      return new Field(
+          Integer.parseInt(parts[0]),
+          parts[1],
+          omitEmpty,
+          omitZero,
+          pointer,
+          count,
+          kind,
+          message.isEmpty() ? -1 : Integer.parseInt(message));
+    }
+
+    boolean isInlined() {
+      return name.isEmpty();
+    }
+
+    MessageType messageType() {
+      return MessageTypes.message(message);
+    }
+  }
+
+  static MessageType parse(String line) {
+    List<Field> fields = new ArrayList<>();
+    for (String field : line.isEmpty() ? new String[0] : line.split(" ", -1)) {
+      fields.add(Field.parse(field));
+    }
+    return new MessageType(fields);
+  }
+
+  @Nullable Field field(int number) {
+    for (Field field : fields) {
+      if (field.number == number) {
+        return field;
+      }
+    }
+    return null;
+  }
+}

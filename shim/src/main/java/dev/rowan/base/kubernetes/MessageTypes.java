@@ -1,0 +1,77 @@
+package dev.rowan.base.kubernetes;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protobuf messages of Kubernetes' API, from types.txt. {@code
+ * integration-tests/go/cmd/kubetypes} writes that file and describes its format. It is read when
+ * the first object is decoded, and a message is parsed when the first object has it. Safe for
+ * concurrent use.
+ */
+final class MessageTypes {
+  private static final int OBJECT_META = 0;
+
+  /** Numbers of the messages, by "apiVersion kind". */
+  private final Map<String, Integer> kinds = new HashMap<>();
+
+  private final String[] lines;
+  private final AtomicReferenceArray<@Nullable MessageType> parsed;
+
+  private MessageTypes(String table) {
+    int end = table.indexOf("\n\n");
+    for (String version : table.substring(0, end).split("\n", -1)) {
+      if (!version.startsWith("#")) {
+        String[] words = version.split(" ", -1);
+        for (int i = 1; i < words.length; i++) {
+          String[] kind = words[i].split("=", -1);
+          kinds.put(words[0] + " " + kind[0], Integer.valueOf(kind[1]));
+        }
+      }
+    }
+    lines = table.substring(end + 2).split("\n", -1);
+    parsed = new AtomicReferenceArray<>(lines.length);
+  }
+
+  private static final class Loaded {
+    static final MessageTypes TYPES = load();
+  }
+
+  private static MessageTypes load() {
+    try (InputStream table = MessageTypes.class.getResourceAsStream("types.txt")) {
+      if (table == null) {
+        throw new IllegalStateException("types.txt is missing");
+      }
+      return new MessageTypes(new String(table.readAllBytes(), StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The message of a kind, or null if the kind is unknown. */
+  static @Nullable MessageType of(String apiVersion, String kind) {
+    Integer number = Loaded.TYPES.kinds.get(apiVersion + " " + kind);
+    return number == null ? null : message(number);
+  }
+
+  /** The metadata of every object. */
+  static MessageType objectMeta() {
+    return message(OBJECT_META);
+  }
+
+  static MessageType message(int number) {
+    MessageTypes types = Loaded.TYPES;
+    MessageType message = types.parsed.get(number);
+    if (message == null) {
+      message = MessageType.parse(types.lines[number]);
+      types.parsed.set(number, message);
+    }
+    return message;
+  }
+}

@@ -1,0 +1,135 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Hides the values of a Secret, and annotations that may hold copies of them: kubectl and operators
+ * keep the whole object there, and OpenShift a token. The keys stay.
+ */
+final class SecretValues {
+  /** Characters of an annotation. Longer ones may be a whole object or a token. */
+  private static final int ANNOTATION_MAX = 100;
+
+  /** No valid base64: nobody can apply a Secret with hidden values by mistake. */
+  private static final JsonPrimitive HIDDEN = new JsonPrimitive("(hidden)");
+
+  private static final Set<String> MAPS = Set.of("data", "stringData");
+
+  /** The fields that are shown. Any other may hold the values of a damaged Secret. */
+  private static final Set<String> SHOWN =
+      Set.of("apiVersion", "kind", "metadata", "type", "immutable");
+
+  private SecretValues() {}
+
+  /** Hides the values. Returns whether there were any. */
+  static boolean hide(JsonObject secret) {
+    boolean found = false;
+    for (Map.Entry<String, JsonElement> field : secret.entrySet()) {
+      if (MAPS.contains(field.getKey()) && field.getValue() instanceof JsonObject map) {
+        map.entrySet().forEach(each -> each.setValue(HIDDEN));
+        found |= !map.isEmpty();
+      } else if (!SHOWN.contains(field.getKey()) && !field.getValue().isJsonNull()) {
+        field.setValue(HIDDEN);
+        found = true;
+      }
+    }
+    return found;
+  }
+
+  /** Hides the annotations that may hold values. Call it before {@link #hide}. */
+  static void hideCopies(JsonObject secret) {
+    JsonObject metadata = Json.object(secret, "metadata");
+    JsonElement annotations = metadata.get("annotations");
+    if (annotations instanceof JsonObject map) {
+      NavigableSet<String> values = shortValues(secret);
+      for (Map.Entry<String, JsonElement> annotation : map.entrySet()) {
+        if (mayBeCopy(annotation.getKey(), annotation.getValue(), values)) {
+          annotation.setValue(HIDDEN);
+        }
+      }
+    } else if (annotations != null && !annotations.isJsonNull()) {
+      metadata.add("annotations", HIDDEN);
+    }
+  }
+
+  /**
+   * Removes the annotations that are hidden, because kube-apiserver would store the text in their
+   * place. Returns whether there were any.
+   */
+  static boolean removeCopies(JsonObject secret) {
+    JsonObject metadata = Json.object(secret, "metadata");
+    JsonObject annotations = Json.object(metadata, "annotations");
+    boolean found = annotations.entrySet().removeIf(each -> each.getValue().equals(HIDDEN));
+    if (annotations.isEmpty()) {
+      metadata.remove("annotations");
+    }
+    return found;
+  }
+
+  /** A copy of the whole object may be short, and may have earlier values. */
+  private static boolean mayBeCopy(String key, JsonElement value, NavigableSet<String> values) {
+    if (!value.isJsonPrimitive()) {
+      return !value.isJsonNull();
+    }
+    String text = value.getAsString();
+    return text.length() > ANNOTATION_MAX
+        || key.contains("last-applied")
+        || MAPS.stream().anyMatch(map -> text.contains('"' + map + '"'))
+        || containsAny(text, values);
+  }
+
+  /**
+   * The values that fit into a short annotation, as stored and decoded. None begins with another: a
+   * text that contains the longer one contains the shorter one too.
+   */
+  private static NavigableSet<String> shortValues(JsonObject secret) {
+    NavigableSet<String> all = new TreeSet<>();
+    for (String field : MAPS) {
+      JsonObject map = Json.object(secret, field);
+      for (String key : map.keySet()) {
+        String value = Json.text(map, key);
+        String plain = decoded(value);
+        for (String text : List.of(value, plain, plain.strip())) {
+          if (!text.isEmpty() && text.length() <= ANNOTATION_MAX) {
+            all.add(text);
+          }
+        }
+      }
+    }
+    NavigableSet<String> shortest = new TreeSet<>();
+    for (String value : all) {
+      if (shortest.isEmpty() || !value.startsWith(shortest.last())) {
+        shortest.add(value);
+      }
+    }
+    return shortest;
+  }
+
+  /** Of values that don't begin with each other, only the last one up to a text can begin it. */
+  private static boolean containsAny(String text, NavigableSet<String> values) {
+    for (int at = 0; at < text.length(); at++) {
+      String candidate = values.floor(text.substring(at));
+      if (candidate != null && text.startsWith(candidate, at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String decoded(String base64) {
+    try {
+      return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return base64;
+    }
+  }
+}

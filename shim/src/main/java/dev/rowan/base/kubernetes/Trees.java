@@ -1,0 +1,30 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the fields of a text within the limits of a stored value. */
+public final class Trees {
+  private Trees() {}
+
+  /**
+   * The fields of a mapping in JSON or YAML; null if the text is something else.
+   *
+   * @throws LimitException if the text is beyond a limit
+   */
+  public static @Nullable JsonObject of(String text) {
+    Budget.requireDecodable(text.length());
+    ByteString bytes = ByteString.copyFromUtf8(text);
+    try {
+      return Json.parse(bytes, new Budget()) instanceof JsonObject object ? object : null;
+    } catch (IOException notJson) {
+      try {
+        return YamlReader.read(bytes, new JsonObject());
+      } catch (IOException notYaml) {
+        return null;
+      }
+    }
+  }
+}

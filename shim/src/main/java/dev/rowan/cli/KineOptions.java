@@ -1,0 +1,317 @@
+package dev.rowan.cli;
+
+import dev.rowan.backup.transfer.Predecessor;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.FlagType;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.GoDuration;
+import dev.rowan.server.config.KineFlags;
+import dev.rowan.server.config.UsageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The command line of {@code rowan kine}: translates kine's flags and variables to the server's
+ * flags. The variables {@code ETCD_…} set the server's other flags.
+ */
+final class KineOptions {
+  static final String COMMAND = "kine";
+
+  private static final String VARIABLE = "KINE_";
+
+  private static final Set<String> NO_ENDPOINT = Set.of("", "sqlite", "sqlite://");
+
+  /** The server's variables that locate the store. */
+  private static final List<String> PLACES =
+      List.of("ROWAN_ENDPOINT", "ETCD_ENDPOINT", "ETCD_DATA_DIR");
+
+  /** Flags that kine doesn't read from variables. */
+  private static final Set<String> WITHOUT_VARIABLE = Set.of("help", "version");
+
+  private static final Set<String> REFUSED = Set.of("identity-provider");
+
+  private static final String HELP =
+      """
+      Usage: rowan kine [flags]
+
+      Starts the server with kine's flags, in place of kine. Each flag can also be set as a
+      variable: --listen-address as KINE_LISTEN_ADDRESS. Set the server's other flags as variables:
+      --quota-backend-bytes as ETCD_QUOTA_BACKEND_BYTES (rowan --help lists them).
+
+        --endpoint <URL>
+            URL of the database. Default: sqlite://./db/state.db.
+        --ca-file, --cert-file, --key-file <path>
+            CA certificates, client certificate and key for the connection to the database.
+        --skip-verify
+            Encrypt the connection to the database, but do not verify the server.
+        --listen-address <address>
+            Address for clients: host:port or unix://path. Default: 0.0.0.0:2379.
+        --server-cert-file, --server-key-file <path>
+            Server certificate and key. With them, clients must use TLS.
+        --trusted-ca-file <path>
+            CA certificates (PEM). Clients must then present a certificate that one of them issued.
+        --metrics-bind-address <address>
+            One more address for /metrics; 0 for none. Default: :8080.
+        --metrics-ignore-tls-config
+            Serve /metrics at that address without TLS.
+        --compact-interval <duration>
+            Above 0: compact every five minutes. Default: 0.
+        --compact-min-retain <number>
+            Revisions that --compact-interval keeps. Default: 1000.
+        --compact-batch-size <number>
+            Maximum number of revisions deleted in one step of a compaction. Default: 1000.
+        --watch-progress-notify-interval <duration>
+            Interval between progress notifications. Default: 5s.
+        --log-format <plain|json>
+            Format of log lines. Default: plain.
+        --debug
+            Log debug messages too.
+        --version
+            Print the version and exit.
+        --help
+            Print this help and exit.
+      """;
+
+  private final Arguments given;
+
+  /** The server's flags that result, by name. */
+  private final Map<String, FlagValue> translated = new HashMap<>();
+
+  private KineOptions(Arguments given) {
+    this.given = given;
+  }
+
+  /** Parses the arguments after {@link #COMMAND}. */
+  static Invocation parse(List<String> args, Map<String, String> env, boolean terminal)
+      throws UsageException {
+    Map<String, FlagValue> given = Arguments.flags(args, (name, _) -> type(name));
+    variables(env).forEach(given::putIfAbsent);
+    return new KineOptions(new Arguments(given, List.of())).invocation(env, terminal);
+  }
+
+  /**
+   * Refuses a server that would have its data in a new directory, although variables say where kine
+   * has its own.
+   */
+  static void refuse(Flags flags, Map<String, String> env) throws UsageException {
+    for (String variable : List.of("KINE_ENDPOINT", "KINE_LISTEN_ADDRESS")) {
+      if (!env.getOrDefault(variable, "").isEmpty()
+          && flags.given(Flag.ENDPOINT) == null
+          && flags.given(Flag.DATA_DIR) == null) {
+        throw new UsageException(
+            variable
+                + " is a variable of kine: run rowan kine. To ignore it, set --data-dir or"
+                + " --endpoint");
+      }
+    }
+  }
+
+  private static FlagType type(String name) throws UsageException {
+    if (KineFlags.SWITCHES.contains(name) || name.equals("v")) {
+      return FlagType.BOOL;
+    }
+    if (KineFlags.VALUED.contains(name) || KineFlags.WITHOUT_MEANING.contains(name)) {
+      return FlagType.ANY;
+    }
+    throw unsupported(name);
+  }
+
+  private static UsageException unsupported(String name) {
+    return new UsageException(
+        "--" + name + " is unknown or not supported by this version of Rowan");
+  }
+
+  private static Map<String, FlagValue> variables(Map<String, String> env) throws UsageException {
+    Map<String, FlagValue> given = new HashMap<>();
+    for (Map.Entry<String, String> variable : env.entrySet()) {
+      if (variable.getKey().startsWith(VARIABLE) && !variable.getValue().isEmpty()) {
+        String name = variable.getKey().substring(VARIABLE.length());
+        String flag = name.toLowerCase(Locale.ROOT).replace('_', '-');
+        // Kubernetes sets variables such as KINE_SERVICE_HOST if a service is named kine.
+        boolean known = KineFlags.isKnown(flag) && !WITHOUT_VARIABLE.contains(flag);
+        if (known || REFUSED.contains(flag)) {
+          given.put(flag, new FlagValue(type(flag), variable.getValue(), "--" + flag));
+        }
+      }
+    }
+    return given;
+  }
+
+  private Invocation invocation(Map<String, String> env, boolean terminal) throws UsageException {
+    if (given.isOn("help")) {
+      return new Invocation.Print(HELP);
+    }
+    if (given.isOn("version") || given.isOn("v")) {
+      return new Invocation.Print(Version.text());
+    }
+    if (given.isOn(KineFlags.PROFILING)) {
+      throw unsupported(KineFlags.PROFILING);
+    }
+    listen();
+    log();
+    compact();
+    store(env);
+    Flags flags = Flags.read(translated, env);
+    for (String name : given.flags().keySet()) {
+      if (KineFlags.WITHOUT_MEANING.contains(name)) {
+        flags.hasNoEffect(value(name, FlagType.ANY, ""));
+      }
+    }
+    FlagValue endpoint = flags.get(Flag.ENDPOINT);
+    // The endpoint may come from a configuration file, to which kine's flags don't apply.
+    boolean own = endpoint.equals(translated.get(Flag.ENDPOINT.key()));
+    boolean remote = own && !endpoint.text().startsWith("sqlite:");
+    Invocation server = CommandLine.server(flags, remote ? connection() : Map.of(), terminal);
+    if (!(server instanceof Invocation.Serve(var config, var notes))) {
+      return server;
+    }
+    // With another place for the store, kine's data is still where kine has it by default.
+    Endpoint kine =
+        flags.given(Flag.ENDPOINT) == null
+            ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
+            : KineEndpoint.of(endpoint.text(), config.endpoint());
+    // A quorum refuses kine's file by itself.
+    return config.quorum() == null
+        ? new Invocation.Serve(config.inPlaceOf(kine, store(config.endpoint())), notes)
+        : server;
+  }
+
+  /** A SQLite file holds either kine's data or Rowan's, which is then beside it. */
+  private static Endpoint store(Endpoint endpoint) throws UsageException {
+    if (!(endpoint instanceof Endpoint.Sqlite(Path file))) {
+      return endpoint;
+    }
+    Path beside = Predecessor.beside(file);
+    try {
+      return Files.exists(beside) || endpoint.kineRevision() > 0
+          ? new Endpoint.Sqlite(beside)
+          : endpoint;
+    } catch (LogException e) {
+      throw new UsageException("--endpoint: " + Predecessor.explain(e, file));
+    }
+  }
+
+  /** A flag of kine's, or its default. */
+  private FlagValue value(String name, FlagType type, String fallback) {
+    FlagValue value = given.flags().get(name);
+    return new FlagValue(type, value == null ? fallback : value.text(), "--" + name);
+  }
+
+  private String text(String name) {
+    return value(name, FlagType.ANY, "").text();
+  }
+
+  /** Sets a flag of the server. Errors name kine's flag. */
+  private void put(Flag flag, String name, String text) {
+    translated.put(flag.key(), new FlagValue(flag.type, text, "--" + name));
+  }
+
+  private void listen() throws UsageException {
+    String certificate = text("server-cert-file");
+    boolean tls = !certificate.isEmpty();
+    if (tls == text("server-key-file").isEmpty()) {
+      throw new UsageException("--server-cert-file and --server-key-file must be used together");
+    }
+    if (tls) {
+      put(Flag.CERT_FILE, "server-cert-file", certificate);
+      put(Flag.KEY_FILE, "server-key-file", text("server-key-file"));
+      if (!text("trusted-ca-file").isEmpty()) {
+        put(Flag.TRUSTED_CA_FILE, "trusted-ca-file", text("trusted-ca-file"));
+      }
+    }
+    FlagValue clients = value("listen-address", FlagType.ADDRESS, "0.0.0.0:2379");
+    put(Flag.LISTEN_CLIENT_URLS, "listen-address", url(clients, tls));
+    FlagValue metrics = value("metrics-bind-address", FlagType.ADDRESS, ":8080");
+    if (!metrics.text().equals("0")) {
+      boolean secure = tls && !given.isOn("metrics-ignore-tls-config");
+      put(Flag.LISTEN_METRICS_URLS, "metrics-bind-address", url(metrics, secure));
+    }
+  }
+
+  /** Makes a URL of an address in the form of Go's listeners. */
+  private static String url(FlagValue flag, boolean tls) throws UsageException {
+    String address = flag.text();
+    int scheme = address.indexOf("://");
+    String place = scheme < 0 ? address : address.substring(scheme + "://".length());
+    if (address.startsWith("unix://")) {
+      return (tls ? "unixs://" : "unix://") + place;
+    }
+    int colon = place.lastIndexOf(':');
+    if (colon < 0 || !place.substring(colon + 1).matches("[0-9]{1,5}")) {
+      throw flag.error(": \"" + address + "\" is not host:port");
+    }
+    return (tls ? "https://" : "http://") + (colon == 0 ? "0.0.0.0" : "") + place;
+  }
+
+  private void log() throws UsageException {
+    String format = value("log-format", FlagType.KINE_LINES, "plain").word();
+    put(Flag.LOG_FORMAT, "log-format", format.equals("plain") ? "console" : format);
+    if (given.isOn("debug")) {
+      put(Flag.LOG_LEVEL, "debug", "debug");
+    }
+  }
+
+  private void compact() throws UsageException {
+    String progress = "watch-progress-notify-interval";
+    put(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL, progress, value(progress, FlagType.ANY, "5s").text());
+    String batch = value("compact-batch-size", FlagType.ANY, "1000").text();
+    put(Flag.COMPACTION_BATCH_LIMIT, "compact-batch-size", batch);
+    FlagValue interval = value("compact-interval", FlagType.DURATION, "0");
+    try {
+      if (GoDuration.parse(interval.text()).isPositive()) {
+        long kept = value("compact-min-retain", FlagType.WHOLE, "1000").number();
+        put(Flag.AUTO_COMPACTION_MODE, "compact-interval", "revision");
+        // 0 would switch the server's compaction off.
+        String retention = Long.toString(Math.max(1, kept));
+        put(Flag.AUTO_COMPACTION_RETENTION, "compact-min-retain", retention);
+      }
+    } catch (IllegalArgumentException e) {
+      throw interval.malformed();
+    }
+  }
+
+  private void store(Map<String, String> env) {
+    String endpoint = KineEndpoint.complete(text("endpoint"));
+    if (!NO_ENDPOINT.contains(endpoint)) {
+      put(Flag.ENDPOINT, "endpoint", endpoint);
+    } else if (PLACES.stream().noneMatch(place -> isPlace(place, env.getOrDefault(place, "")))) {
+      put(Flag.ENDPOINT, "endpoint", "sqlite://" + KineFlags.DEFAULT_FILE);
+    }
+    // Instances over one database need different names, and each pod has its own host name.
+    String host = env.getOrDefault("HOSTNAME", "");
+    if (!host.isEmpty() && !env.containsKey("ETCD_NAME")) {
+      translated.put(Flag.NAME.key(), Flag.NAME.value(host, "HOSTNAME"));
+    }
+  }
+
+  private static boolean isPlace(String variable, String value) {
+    boolean ofClients = variable.equals("ETCD_ENDPOINT") && Flags.isOfClients(value);
+    return !value.isEmpty() && !ofClients;
+  }
+
+  /** Options for the database's URL, by PostgreSQL's names. */
+  private Map<String, String> connection() throws UsageException {
+    Map<String, String> options = new HashMap<>();
+    boolean unverified = given.isOn("skip-verify");
+    options.put("sslcert", text("cert-file"));
+    options.put("sslkey", text("key-file"));
+    options.put("sslrootcert", unverified ? "" : text("ca-file"));
+    options.values().removeIf(String::isEmpty);
+    if (unverified || !options.isEmpty()) {
+      options.put("sslmode", unverified ? "require" : "verify-full");
+    }
+    options.putAll(KineEndpoint.OPTIONS);
+    return options;
+  }
+}

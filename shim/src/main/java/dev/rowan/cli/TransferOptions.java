@@ -1,0 +1,280 @@
+package dev.rowan.cli;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.etcd.HostPort;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.Options;
+import dev.rowan.server.config.UsageException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}. */
+final class TransferOptions {
+  static final String COPY = "copy";
+  static final String IMPORT = "import";
+  static final String EXPORT = "export";
+
+  /** A variable, because other users can see the command line. */
+  private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
+
+  private static final String KINE = "kine:";
+  private static final String AT = "at";
+
+  /** The server's flags that locate the store. */
+  private static final Set<Flag> STORE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME);
+
+  private static final List<String> LIVE_FLAGS = List.of("prefix", "user", "cacert", "cert", "key");
+
+  private static final Set<String> IMPORT_FLAGS =
+      Set.of("from", RestoreOptions.WAL_DIR, "prefix", "user", "cacert", "cert", "key");
+
+  private static final String STORE_HELP =
+      """
+        --endpoint <URL>
+            URL of the database, as for the server. Replaces --data-dir.
+        --data-dir <path>
+            Directory of the SQLite database. Default: ${name}.rowan.
+        --name <text>
+            Name in the default of --data-dir. Default: default.
+        --help
+            Print this help and exit.
+
+      Without --endpoint, --data-dir and --name, the server's variables count (ETCD_DATA_DIR).
+      """;
+
+  private static final String COPY_HELP =
+      """
+      Usage: rowan copy FROM TO [flags]
+
+      Copies a store to another database, which must be empty: every revision, leases, users,
+      roles and alarms. FROM and TO are URLs, as for the server's --endpoint: sqlite:///path,
+      postgres://…, mysql://…. If the copy fails, TO stays empty. At the end, Rowan reads the copy
+      and compares it with the original.
+
+      Stop Rowan before you copy a SQLite file. PostgreSQL, MariaDB and MySQL may be in use: later
+      writes are not copied.
+
+        --at <time>
+            Copy the store as it was then, without earlier revisions. A time like
+            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server.
+            Restart clients that remember revisions, or use rowan export --at and
+            rowan restore --bump-revision.
+        --help
+            Print this help and exit.
+      """;
+
+  private static final String IMPORT_HELP =
+      """
+      Usage: rowan import --from SOURCE [flags]
+
+      Imports a store into an empty one, which stays empty if the import fails. SOURCE is one of:
+
+        http://HOST:PORT, https://HOST:PORT
+            A running etcd or Rowan. Rowan imports every revision, leases, users, roles and alarms.
+            With --prefix, or if the user may not take snapshots, it imports only the newest
+            revision of each key, and the leases.
+        kine:sqlite:///PATH, kine:postgres://…, kine:mysql://…
+            The database of kine, which should be stopped. Only the newest revision of each key is
+            imported. Keys with a lease live for its whole time from now. If kine and Rowan have the
+            same URL, kine: is enough.
+        a path
+            An etcd snapshot file, or the data directory of a stopped etcd.
+
+        --from <SOURCE>
+            What to import.
+        --wal-dir <path>
+            Log of the stopped etcd, if the etcd was started with --wal-dir.
+        --prefix <text>
+            Import only keys that begin with this text. For a running etcd.
+        --user <name:password>
+            User of the running etcd. ROWAN_IMPORT_USER keeps it off the command line.
+        --cacert <path>
+            CA certificates that verify the running etcd. Default: Java's.
+        --cert <path>, --key <path>
+            Client certificate and key for the running etcd.
+      """
+          + STORE_HELP;
+
+  private static final String EXPORT_HELP =
+      """
+      Usage: rowan export FILE [flags]
+
+      Writes a store to a new etcd snapshot file, for etcdutl snapshot restore or rowan restore.
+      Stop Rowan before you export a SQLite database, or run etcdctl snapshot save instead.
+
+        --at <time>
+            Export the store as it was then, without earlier revisions. A time like
+            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server.
+      """
+          + STORE_HELP;
+
+  private TransferOptions() {}
+
+  static Invocation copy(List<String> args, Map<String, String> env) throws UsageException {
+    Arguments given = Arguments.read(args, new CommandFlags(COPY, Set.of(), Set.of(AT), Set.of()));
+    if (given.isOn(CommandFlags.HELP)) {
+      return new Invocation.Print(COPY_HELP);
+    }
+    List<String> ends = given.others();
+    if (ends.size() != 2) {
+      throw new UsageException("copy needs two databases: rowan copy FROM TO");
+    }
+    Endpoint from = endpoint("copy: FROM", ends.getFirst(), env);
+    Endpoint to = endpoint("copy: TO", ends.getLast(), env);
+    if (from.equals(to)) {
+      throw new UsageException("copy: FROM and TO are the same");
+    }
+    return new Invocation.Copy(from, to, at(given));
+  }
+
+  static Invocation importing(List<String> args, Map<String, String> env) throws UsageException {
+    Arguments given = Arguments.read(args, new CommandFlags(IMPORT, STORE, IMPORT_FLAGS, Set.of()));
+    if (given.isOn(CommandFlags.HELP)) {
+      return new Invocation.Print(IMPORT_HELP);
+    }
+    CommandFlags.refuseMore(IMPORT, given, 0);
+    String from = text(given, "from");
+    if (from == null) {
+      throw new UsageException(
+          "import needs --from: the URL of an etcd, kine:ENDPOINT, or the path of a snapshot or of"
+              + " etcd's data");
+    }
+    boolean live = from.startsWith("http://") || from.startsWith("https://");
+    checkFlags(given, live, from.startsWith(KINE));
+    Flags store = Flags.some(STORE, given, env);
+    Endpoint to = Options.endpoint(store);
+    if (live) {
+      return new Invocation.LiveImport(source(from, given, env), to);
+    }
+    if (from.equals(KINE) && to instanceof Endpoint.Server) {
+      return new Invocation.KineImport(KineEndpoint.of(store.get(Flag.ENDPOINT).text(), to), to);
+    }
+    if (from.startsWith(KINE)) {
+      return new Invocation.KineImport(
+          endpoint(
+              "--from",
+              from.substring(KINE.length()),
+              (url, dir) -> KineEndpoint.parse(url, dir, env)),
+          to);
+    }
+    if (from.contains("://")) {
+      throw new UsageException(
+          "--from: "
+              + from.substring(0, from.indexOf("://"))
+              + ":// is not an etcd. For a database of kine, put kine: before its URL. For a"
+              + " database of Rowan, use rowan copy");
+    }
+    return new Invocation.Restore(
+        new RestoreSource(
+            FlagValue.path("--from", from), given.path(RestoreOptions.WAL_DIR), false, 0),
+        to,
+        null);
+  }
+
+  /** Refuses flags for another kind of source. */
+  private static void checkFlags(Arguments given, boolean live, boolean kine)
+      throws UsageException {
+    for (String flag : LIVE_FLAGS) {
+      if (!live && given.flags().containsKey(flag)) {
+        throw new UsageException("--" + flag + " needs a running etcd: --from http://HOST:PORT");
+      }
+    }
+    if ((live || kine) && given.flags().containsKey(RestoreOptions.WAL_DIR)) {
+      throw new UsageException("--wal-dir needs the data directory of a stopped etcd: --from DIR");
+    }
+  }
+
+  static Invocation export(List<String> args, Map<String, String> env) throws UsageException {
+    Arguments given = Arguments.read(args, new CommandFlags(EXPORT, STORE, Set.of(AT), Set.of()));
+    if (given.isOn(CommandFlags.HELP)) {
+      return new Invocation.Print(EXPORT_HELP);
+    }
+    if (given.others().isEmpty()) {
+      throw new UsageException("export needs the path of a new file");
+    }
+    CommandFlags.refuseMore(EXPORT, given, 1);
+    return new Invocation.Export(
+        Options.endpoint(Flags.some(STORE, given, env)),
+        FlagValue.path(EXPORT, given.others().getFirst()),
+        at(given));
+  }
+
+  private static @Nullable Moment at(Arguments given) throws UsageException {
+    FlagValue value = given.flags().get(AT);
+    return value == null ? null : MomentArgument.parse(value);
+  }
+
+  private static Endpoint endpoint(String label, String url, Map<String, String> env)
+      throws UsageException {
+    return endpoint(label, url, (text, dir) -> Endpoint.parse(text, dir, Map.of(), env));
+  }
+
+  private static Endpoint endpoint(
+      String label, String url, BiFunction<String, Path, Endpoint> parser) throws UsageException {
+    if (!url.contains("://")) {
+      throw new UsageException(
+          label + " must be a URL such as sqlite:///path or postgres://user@host/database");
+    }
+    try {
+      return parser.apply(url, Path.of("."));
+    } catch (IllegalArgumentException e) {
+      throw new UsageException(label + ": " + e.getMessage());
+    }
+  }
+
+  private static @Nullable String text(Arguments given, String flag) {
+    FlagValue value = given.flags().get(flag);
+    return value == null ? null : value.text();
+  }
+
+  /** Parses the URL of a running etcd. */
+  private static URI url(String from) throws UsageException {
+    URI uri;
+    try {
+      uri = new URI(from);
+    } catch (URISyntaxException e) {
+      throw new UsageException("--from is not a URL such as http://127.0.0.1:2379");
+    }
+    if (HostPort.find(uri) == null || from.contains("@") || !uri.getPath().matches("/?")) {
+      throw new UsageException(
+          "--from must be like http://127.0.0.1:2379, without a path or a user; set the user with"
+              + " --user");
+    }
+    return uri;
+  }
+
+  private static LiveSource source(String from, Arguments given, Map<String, String> env)
+      throws UsageException {
+    Set<String> flags = given.flags().keySet();
+    if (flags.contains("cert") != flags.contains("key")) {
+      throw new UsageException("--cert and --key must be used together");
+    }
+    URI uri = url(from);
+    if (uri.getScheme().equals("http") && (flags.contains("cacert") || flags.contains("cert"))) {
+      throw new UsageException("--cacert and --cert need an https:// URL in --from");
+    }
+    String user = text(given, "user");
+    String prefix = text(given, "prefix");
+    return new LiveSource(
+        uri,
+        given.path("cacert"),
+        given.path("cert"),
+        given.path("key"),
+        user == null ? env.get(USER_VARIABLE) : user,
+        ByteString.copyFromUtf8(prefix == null ? "" : prefix));
+  }
+}

@@ -1,0 +1,30 @@
+package dev.rowan.cli.inspect;
+
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import java.util.function.Consumer;
+
+/** Answers requests of the History service: a server, or a database. Not thread safe. */
+interface PastSource extends AutoCloseable {
+  /** Opens a store. */
+  static PastSource open(Inspection.Store store) throws SnapshotException {
+    return switch (store) {
+      case Inspection.Store.Served served -> ServedPast.open(served.servers());
+      case Inspection.Store.InDatabase database -> StoredPast.open(database.endpoint());
+    };
+  }
+
+  HistoryRangeResponse range(HistoryRangeRequest request) throws SnapshotException;
+
+  HistoryChangesResponse changes(HistoryChangesRequest request) throws SnapshotException;
+
+  /** Passes on parts of a file of YAML. */
+  void manifests(HistoryManifestsRequest request, Consumer<String> yaml) throws SnapshotException;
+
+  @Override
+  void close();
+}

@@ -1,0 +1,178 @@
+package dev.rowan.cli.inspect;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dev.rowan.base.kubernetes.ControlCharacters;
+import dev.rowan.base.kubernetes.LimitException;
+import dev.rowan.base.kubernetes.Trees;
+import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import java.time.Instant;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Prints rows one after the other. */
+interface RowPrinter {
+  void print(HistoryRow row);
+
+  /** Ends the output. */
+  default void end() {}
+
+  /** The time of a row. With --at it shows the row, so it has milliseconds unless they are 0. */
+  static String time(HistoryRow row) {
+    return row.getTimeMs() == 0 ? "-" : Instant.ofEpochMilli(row.getTimeMs()).toString();
+  }
+
+  /** What a change did. */
+  static String change(HistoryRow row) {
+    KeyValue kv = row.getKv();
+    return row.getDeleted()
+        ? "deleted"
+        : kv.getCreateRevision() == kv.getModRevision() ? "created" : "changed";
+  }
+
+  /** Prints a table of changes. */
+  record Table(Consumer<String> out) implements RowPrinter {
+    private static final String LINE = "%-24s  %10s  %-7s  %s%n";
+
+    static Table of(Consumer<String> out) {
+      out.accept(LINE.formatted("TIME", "REVISION", "CHANGE", "KEY"));
+      return new Table(out);
+    }
+
+    @Override
+    public void print(HistoryRow row) {
+      out.accept(
+          LINE.formatted(
+              time(row),
+              row.getKv().getModRevision(),
+              change(row),
+              VisibleText.of(PastPages.name(row))));
+    }
+  }
+
+  /** Prints each value as a document, with its key in a comment unless there is only one. */
+  final class Documents implements RowPrinter {
+    private final Consumer<String> out;
+    private final boolean named;
+    private final boolean crlf;
+    private boolean begun;
+
+    /**
+     * Prepares the output.
+     *
+     * @param crlf whether lines of values may end with CR LF
+     */
+    Documents(Consumer<String> out, boolean named, boolean crlf) {
+      this.out = out;
+      this.named = named;
+      this.crlf = crlf;
+    }
+
+    @Override
+    public void print(HistoryRow row) {
+      if (begun) {
+        out.accept("---\n");
+      }
+      begun = true;
+      if (named) {
+        out.accept(
+            "# %s, revision %d, %s%s%n"
+                .formatted(
+                    VisibleText.of(PastPages.name(row)),
+                    row.getKv().getModRevision(),
+                    time(row),
+                    row.getDeleted() ? ", deleted" : ""));
+      }
+      String text = crlf ? VisibleText.file(row.getText()) : VisibleText.lines(row.getText());
+      out.accept(text.endsWith("\n") ? text : text + "\n");
+    }
+  }
+
+  /** Prints an object of JSON a line. */
+  record JsonLines(Consumer<String> out) implements RowPrinter {
+    private static final Gson GSON =
+        new GsonBuilder().disableHtmlEscaping().serializeNulls().create();
+
+    @Override
+    public void print(HistoryRow row) {
+      KeyValue kv = row.getKv();
+      JsonObject line = new JsonObject();
+      line.addProperty("key", PastPages.name(row));
+      line.addProperty("revision", kv.getModRevision());
+      if (row.getTimeMs() != 0) {
+        line.addProperty("time", Instant.ofEpochMilli(row.getTimeMs()).toString());
+      }
+      line.addProperty("deleted", row.getDeleted());
+      line.addProperty("createRevision", kv.getCreateRevision());
+      line.addProperty("version", kv.getVersion());
+      line.addProperty("lease", kv.getLease());
+      line.addProperty("bytes", row.getValueBytes());
+      addValue(row.getText(), line);
+      // Gson escapes only some of the control characters.
+      out.accept(ControlCharacters.replace(GSON.toJson(line), "\\u%04x"::formatted) + "\n");
+    }
+
+    /** An object of Kubernetes as such, everything else as text. */
+    private static void addValue(String text, JsonObject line) {
+      JsonObject tree = null;
+      String undecoded = "";
+      try {
+        tree = text.startsWith("apiVersion:") ? Trees.of(text) : null;
+        undecoded = tree == null ? "" : Undecoded.comments(text);
+      } catch (LimitException e) {
+        undecoded = "# The value is text, because " + e.getMessage() + ".\n";
+      }
+      line.add("value", tree == null ? new JsonPrimitive(text) : tree);
+      if (!undecoded.isEmpty()) {
+        line.addProperty("undecoded", undecoded);
+      }
+    }
+  }
+
+  /** Prints the changes of keys, each with what differs from the one before. */
+  final class Changes implements RowPrinter {
+    private final Consumer<String> out;
+
+    /** The newer change of the same key, whose predecessor comes next. */
+    private @Nullable HistoryRow newer;
+
+    Changes(Consumer<String> out) {
+      this.out = out;
+    }
+
+    @Override
+    public void print(HistoryRow row) {
+      HistoryRow waiting = newer;
+      if (waiting != null) {
+        describe(waiting, row);
+      }
+      newer = row;
+    }
+
+    @Override
+    public void end() {
+      HistoryRow waiting = newer;
+      if (waiting != null) {
+        describe(waiting, null);
+      }
+    }
+
+    private void describe(HistoryRow row, @Nullable HistoryRow before) {
+      String what = change(row);
+      out.accept(
+          "%s  revision %d  %s, %d bytes%n"
+              .formatted(time(row), row.getKv().getModRevision(), what, row.getValueBytes()));
+      if (what.equals("changed") && before != null && !before.getDeleted()) {
+        ValueChanges.between(before.getText(), row.getText())
+            .forEach(difference -> out.accept("    " + VisibleText.of(difference) + "\n"));
+        if (row.getHidden() || before.getHidden()) {
+          out.accept("    hidden values may differ (--show-secrets)\n");
+        }
+      }
+    }
+  }
+}

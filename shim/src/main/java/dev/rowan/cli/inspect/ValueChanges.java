@@ -1,0 +1,196 @@
+package dev.rowan.cli.inspect;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dev.rowan.base.kubernetes.LimitException;
+import dev.rowan.base.kubernetes.Trees;
+import dev.rowan.base.kubernetes.Undecoded;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what differs between two values. It visits each field twice, and makes only the texts that
+ * are shown. Not thread-safe.
+ *
+ * <pre>
+ * spec.replicas: 3 → 5
+ * spec.template.spec.containers[web].image: web:1 → web:2
+ * subjects[default#2].namespace: shop → other
+ * metadata.labels.tier: removed, was front
+ * </pre>
+ */
+final class ValueChanges {
+  /** Characters of a value that are shown. */
+  private static final int TEXT_MAX = 60;
+
+  /** Characters of a field's path that are shown. */
+  private static final int PATH_MAX = 500;
+
+  private static final int SHOWN_MAX = 20;
+
+  /** The steps to the field that is visited, such as ".spec" and "[web]". */
+  private final List<String> path = new ArrayList<>();
+
+  private final List<String> changes = new ArrayList<>();
+  private int count;
+
+  private ValueChanges() {}
+
+  /** Describes the differences, one a text. These have the values' own characters. */
+  static List<String> between(String before, String after) {
+    if (before.equals(after)) {
+      return List.of();
+    }
+    ValueChanges found = new ValueChanges();
+    try {
+      found.compare(fields(before), fields(after));
+    } catch (LimitException e) {
+      return List.of("compared as text, because " + e.getMessage(), firstDifference(before, after));
+    }
+    if (!Undecoded.comments(before).equals(Undecoded.comments(after))) {
+      found.changes.add("fields that Rowan can't decode differ; rowan show prints their bytes");
+    }
+    return found.changes;
+  }
+
+  /** A value that is no mapping is a single field. */
+  private static JsonElement fields(String text) {
+    JsonObject tree = Trees.of(text);
+    return tree == null ? new JsonPrimitive(text) : tree;
+  }
+
+  private static String firstDifference(String before, String after) {
+    int at = 0;
+    while (at < Math.min(before.length(), after.length())
+        && before.charAt(at) == after.charAt(at)) {
+      at++;
+    }
+    return "after %d characters: %s → %s"
+        .formatted(at, shown(before.substring(at)), shown(after.substring(at)));
+  }
+
+  private void compare(JsonElement old, JsonElement now) {
+    visit(
+        now,
+        old,
+        (value, was) -> {
+          if (!value.equals(was)) {
+            add(() -> (was == null ? "added, " : shown(was) + " → ") + shown(value));
+          }
+        });
+    visit(
+        old,
+        now,
+        (value, is) -> {
+          if (is == null) {
+            add(() -> "removed, was " + shown(value));
+          }
+        });
+    if (count > SHOWN_MAX) {
+      changes.add("and " + (count - SHOWN_MAX) + " more");
+    }
+  }
+
+  /** Passes on each value of a tree, with the one that another tree has at its path. */
+  private void visit(
+      JsonElement node, @Nullable JsonElement other, BiConsumer<String, @Nullable String> visitor) {
+    if (isValue(node)) {
+      visitor.accept(text(node), other != null && isValue(other) ? text(other) : null);
+      return;
+    }
+    if (node instanceof JsonArray items && isUnnamed(items) && isUnnamed(other)) {
+      visitByPlace(items, other instanceof JsonArray array ? array : new JsonArray(), visitor);
+      return;
+    }
+    Map<String, JsonElement> others = other == null ? Map.of() : children(other);
+    for (Map.Entry<String, JsonElement> child : children(node).entrySet()) {
+      path.add(child.getKey());
+      visit(child.getValue(), others.get(child.getKey()), visitor);
+      path.removeLast();
+    }
+  }
+
+  /** A list may have a million numbers, whose steps would not fit into memory together. */
+  private void visitByPlace(
+      JsonArray items, JsonArray others, BiConsumer<String, @Nullable String> visitor) {
+    for (int index = 0; index < items.size(); index++) {
+      path.add("[" + index + "]");
+      visit(items.get(index), index < others.size() ? others.get(index) : null, visitor);
+      path.removeLast();
+    }
+  }
+
+  private static boolean isUnnamed(@Nullable JsonElement node) {
+    return !(node instanceof JsonArray items)
+        || items.asList().stream().allMatch(item -> name(item) == null);
+  }
+
+  private void add(Supplier<String> change) {
+    if (++count <= SHOWN_MAX) {
+      String whole = String.join("", path);
+      changes.add((whole.isEmpty() ? "" : shortened(whole.substring(1)) + ": ") + change.get());
+    }
+  }
+
+  private static String shortened(String path) {
+    return path.length() <= PATH_MAX
+        ? path
+        : path.substring(0, PATH_MAX / 2) + "…" + path.substring(path.length() - PATH_MAX / 2);
+  }
+
+  private static String shown(String value) {
+    String text = value.strip();
+    return text.length() <= TEXT_MAX ? text : text.substring(0, TEXT_MAX) + "…";
+  }
+
+  private static boolean isValue(JsonElement node) {
+    return switch (node) {
+      case JsonObject object -> object.isEmpty();
+      case JsonArray array -> array.isEmpty();
+      default -> true;
+    };
+  }
+
+  private static String text(JsonElement value) {
+    return value.isJsonNull()
+        ? ""
+        : value.isJsonPrimitive() ? value.getAsString() : value.toString();
+  }
+
+  /** The fields or items of a node, by the steps that lead to them. */
+  private static Map<String, JsonElement> children(JsonElement node) {
+    Map<String, JsonElement> children = new LinkedHashMap<>();
+    if (node instanceof JsonObject object) {
+      object.asMap().forEach((name, value) -> children.put("." + name, value));
+    } else if (node instanceof JsonArray array) {
+      Map<String, Integer> named = new HashMap<>();
+      for (int index = 0; index < array.size(); index++) {
+        String name = name(array.get(index));
+        int number = name == null ? 1 : named.merge(name, 1, Integer::sum);
+        String step = "[" + (name == null ? index : name) + (number == 1 ? "" : "#" + number) + "]";
+        children.put(children.containsKey(step) ? step + "#" + index : step, array.get(index));
+      }
+    }
+    return children;
+  }
+
+  /** Items of Kubernetes' lists have names or types, which say more than their places. */
+  private static @Nullable String name(JsonElement item) {
+    if (item instanceof JsonObject object) {
+      for (String key : List.of("name", "type", "key", "ip")) {
+        if (object.get(key) instanceof JsonPrimitive name && name.isString()) {
+          return name.getAsString();
+        }
+      }
+    }
+    return null;
+  }
+}

@@ -1,5 +1,0 @@
-/** Automatic compaction, and pruning: deleting the rows that compaction made unreadable. */
-@NullMarked
-package dev.rowan.compaction;
-
-import org.jspecify.annotations.NullMarked;

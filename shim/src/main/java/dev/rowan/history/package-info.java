@@ -1,5 +1,0 @@
-/** What the store held at an earlier moment, and what changed since. */
-@NullMarked
-package dev.rowan.history;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The key index: all kept revisions of all keys, in an in-memory tree that readers use without
- * locks.
- */
-@NullMarked
-package dev.rowan.index;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Leases: their keys, when they expire, and how they are stored. */
-@NullMarked
-package dev.rowan.lease;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The Lock and Election services: blocking clients of KV, Lease and Watch within the server. */
-@NullMarked
-package dev.rowan.lock;
-
-import org.jspecify.annotations.NullMarked;

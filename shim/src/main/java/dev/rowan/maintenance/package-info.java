@@ -1,5 +1,0 @@
-/** Hashes, defragmentation, the quota and the store's size. */
-@NullMarked
-package dev.rowan.maintenance;
-
-import org.jspecify.annotations.NullMarked;

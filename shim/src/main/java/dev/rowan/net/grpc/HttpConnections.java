@@ -1,0 +1,53 @@
+package dev.rowan.net.grpc;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+
+/** The HTTP/1.1 connections of a port. Safe for any thread. */
+final class HttpConnections {
+  private final HttpHandlers handlers;
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private volatile boolean ending;
+
+  HttpConnections(HttpHandlers handlers) {
+    this.handlers = handlers;
+  }
+
+  /** Serves requests on a connection that has gRPC's handler. */
+  void serve(Http2ConnectionHandler connection, IntConsumer held) {
+    handlers.serve(connection, held);
+  }
+
+  /** Takes over a connection whose protocol is HTTP. */
+  void serve(ChannelPipeline connection) {
+    Channel channel = connection.channel();
+    channels.add(channel);
+    handlers.serve(connection);
+    if (ending) {
+      connection.fireUserEventTriggered(new ClientPort.Drain());
+    }
+  }
+
+  /** Closes idle connections at once and the others after their current answer. */
+  void end() {
+    ending = true;
+    channels.forEach(channel -> channel.pipeline().fireUserEventTriggered(new ClientPort.Drain()));
+  }
+
+  /** Waits until all connections are closed. Returns whether they are. */
+  boolean await(Duration max) throws InterruptedException {
+    return channels.newCloseFuture().await(max.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Closes all connections at once. */
+  void cut() {
+    var _ = channels.close();
+  }
+}

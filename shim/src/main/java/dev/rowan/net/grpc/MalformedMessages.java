@@ -1,0 +1,164 @@
+package dev.rowan.net.grpc;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.ForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import java.io.InputStream;
+
+/**
+ * Answers messages that are not Protobuf as etcd does. gRPC for Java would answer UNKNOWN, and log
+ * a stack trace for each.
+ */
+final class MalformedMessages {
+  private static final String TEXT = "grpc: error unmarshalling request: ";
+
+  private MalformedMessages() {}
+
+  /** In the place of a message that can't be read. */
+  private record Malformed(Status answer) {
+    static Malformed of(Throwable e) {
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      boolean text = String.valueOf(cause.getMessage()).contains("UTF-8");
+      return new Malformed(
+          Status.INTERNAL.withDescription(
+              TEXT
+                  + (text
+                      ? "string field contains invalid UTF-8"
+                      : "proto: cannot parse invalid wire-format data")));
+    }
+  }
+
+  private record Lenient<Q>(Marshaller<Q> strict) implements Marshaller<Object> {
+    @Override
+    @SuppressWarnings("unchecked")
+    public InputStream stream(Object message) {
+      return strict.stream((Q) message);
+    }
+
+    @Override
+    public Object parse(InputStream stream) {
+      try {
+        return strict.parse(stream);
+      } catch (RuntimeException e) {
+        if (e.getCause() instanceof InvalidProtocolBufferException) {
+          return Malformed.of(e);
+        }
+        throw e;
+      }
+    }
+  }
+
+  /** The same method, which refuses malformed messages. */
+  static <Q, R> ServerMethodDefinition<Object, R> refusing(ServerMethodDefinition<Q, R> method) {
+    MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
+    Marshaller<Object> lenient = new Lenient<>(descriptor.getRequestMarshaller());
+    return ServerMethodDefinition.create(
+        descriptor.toBuilder(lenient, descriptor.getResponseMarshaller()).build(),
+        refusing(method.getServerCallHandler()));
+  }
+
+  private static <Q, R> ServerCallHandler<Object, R> refusing(ServerCallHandler<Q, R> handler) {
+    return (call, headers) -> {
+      Refusable<Q, R> refusable = new Refusable<>(call);
+      return new Refusing<>(refusable, handler.startCall(refusable, headers));
+    };
+  }
+
+  /** A call that looks cancelled to its service once it is refused. */
+  private static final class Refusable<Q, R>
+      extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
+    private volatile boolean refused;
+
+    /** Only the types of requests differ, which a call never sees. */
+    @SuppressWarnings("unchecked")
+    Refusable(ServerCall<Object, R> call) {
+      super((ServerCall<Q, R>) (ServerCall<?, R>) call);
+    }
+
+    void refuse(Status answer) {
+      refused = true;
+      delegate().close(answer, new Metadata());
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return refused || super.isCancelled();
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+      if (!refused) {
+        super.sendHeaders(headers);
+      }
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      if (!refused) {
+        super.sendMessage(message);
+      }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!refused) {
+        super.close(status, trailers);
+      }
+    }
+  }
+
+  private static final class Refusing<Q> extends ServerCall.Listener<Object> {
+    private final Refusable<Q, ?> call;
+    private final ServerCall.Listener<Q> listener;
+
+    Refusing(Refusable<Q, ?> call, ServerCall.Listener<Q> listener) {
+      this.call = call;
+      this.listener = listener;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public void onMessage(Object message) {
+      if (message instanceof Malformed malformed) {
+        call.refuse(malformed.answer());
+        listener.onCancel();
+      } else if (!call.refused) {
+        listener.onMessage((Q) message);
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!call.refused) {
+        listener.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      if (!call.refused) {
+        listener.onCancel();
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      if (!call.refused) {
+        listener.onComplete();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!call.refused) {
+        listener.onReady();
+      }
+    }
+  }
+}

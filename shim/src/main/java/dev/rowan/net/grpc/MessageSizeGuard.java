@@ -1,0 +1,143 @@
+package dev.rowan.net.grpc;
+
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+
+/**
+ * Refuses a message that is larger than the limit with etcd's text, which clients match. gRPC's own
+ * check has another text, and nothing above it can change that.
+ *
+ * <p>Also counts the streams of the connection, and the messages of which only a part has arrived,
+ * as the connection's memory. Runs on the connection's event loop.
+ */
+final class MessageSizeGuard extends Http2FrameListenerDecorator {
+  /** Bytes before each message: a flag, and the message's length in big-endian order. */
+  private static final int PREFIX_BYTES = 5;
+
+  /** Of the five bytes, the last four are the length. */
+  private static final long LENGTH_MASK = 0xffff_ffffL;
+
+  /** Estimated memory of a stream without a message, in gRPC and here. Deliberately high. */
+  private static final int STREAM_BYTES = 8 * 1024;
+
+  private final Http2ConnectionHandler handler;
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey messages;
+  private final int messageBytesMax;
+  private final ConnectionMemory memory;
+
+  private MessageSizeGuard(
+      Http2ConnectionHandler handler, int messageBytesMax, ConnectionMemory memory) {
+    super(handler.decoder().frameListener());
+    this.handler = handler;
+    this.connection = handler.connection();
+    this.messages = connection.newKey();
+    this.messageBytesMax = messageBytesMax;
+    this.memory = memory;
+  }
+
+  static void install(
+      Http2ConnectionHandler handler, int messageBytesMax, ConnectionMemory memory) {
+    var guard = new MessageSizeGuard(handler, messageBytesMax, memory);
+    handler.decoder().frameListener(guard);
+    handler.connection().addListener(guard.new Streams());
+  }
+
+  private final class Streams extends Http2ConnectionAdapter {
+    @Override
+    public void onStreamActive(Http2Stream stream) {
+      stream.setProperty(messages, new Messages());
+      memory.add(STREAM_BYTES);
+    }
+
+    @Override
+    public void onStreamClosed(Http2Stream stream) {
+      Messages ended = stream.getProperty(messages);
+      memory.add(-STREAM_BYTES - ended.held);
+    }
+  }
+
+  /** Follows the messages of one stream, which may begin and end anywhere in its frames. */
+  private final class Messages {
+    private int prefixBytes;
+    private long length;
+    private long bytesLeft;
+
+    /** Bytes that gRPC holds of a message until the rest arrives. */
+    private long held;
+
+    /** Reads a frame. Returns the length of a message that is too large, or -1. */
+    long read(ByteBuf frame) {
+      int at = frame.readerIndex();
+      int end = frame.writerIndex();
+      while (at < end) {
+        if (bytesLeft > 0) {
+          int skipped = (int) Math.min(bytesLeft, end - at);
+          bytesLeft -= skipped;
+          at += skipped;
+        } else if (endsPrefix(frame.getUnsignedByte(at++)) && length > messageBytesMax) {
+          return length;
+        }
+      }
+      long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
+      memory.add(waiting - held);
+      held = waiting;
+      return -1;
+    }
+
+    private boolean endsPrefix(int next) {
+      length = (length << Byte.SIZE | next) & LENGTH_MASK;
+      prefixBytes = (prefixBytes + 1) % PREFIX_BYTES;
+      if (prefixBytes > 0) {
+        return false;
+      }
+      bytesLeft = length;
+      return true;
+    }
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null) {
+      Messages read = stream.getProperty(messages);
+      long length = read.read(data);
+      if (length >= 0) {
+        refuse(ctx, stream, length);
+        return data.readableBytes() + padding;
+      }
+    }
+    return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+  }
+
+  /** Answers the client, cancels the call, and drops what still arrives of it. */
+  private void refuse(ChannelHandlerContext ctx, Http2Stream stream, long length)
+      throws Http2Exception {
+    Http2Headers status = new DefaultHttp2Headers();
+    if (!stream.isHeadersSent()) {
+      status.status("200").set("content-type", "application/grpc");
+    }
+    status
+        .set("grpc-status", String.valueOf(Status.Code.RESOURCE_EXHAUSTED.value()))
+        .set(
+            "grpc-message",
+            String.valueOf(Limits.tooLarge(length, messageBytesMax).getDescription()));
+    // If a write fails, the connection is gone, and the stream with it.
+    var _ = handler.encoder().writeHeaders(ctx, stream.id(), status, 0, true, ctx.newPromise());
+    super.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
+    var _ = handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
+    ctx.flush();
+  }
+}

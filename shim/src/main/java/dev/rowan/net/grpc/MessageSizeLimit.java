@@ -1,0 +1,81 @@
+package dev.rowan.net.grpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+
+/**
+ * Refuses requests that are too large (C-9) on a {@link LocalChannel}, where messages are objects
+ * and {@link MessageSizeGuard} has no bytes to count.
+ */
+final class MessageSizeLimit implements ServerInterceptor {
+  private final int messageBytesMax;
+
+  MessageSizeLimit(int messageBytesMax) {
+    this.messageBytesMax = messageBytesMax;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    return new Limited<>(call, next.startCall(call, headers));
+  }
+
+  /** Cancels the service's call once a message is refused, and drops what follows. */
+  private final class Limited<Q, R>
+      extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
+    private final ServerCall<Q, R> call;
+    private boolean refused;
+
+    Limited(ServerCall<Q, R> call, ServerCall.Listener<Q> service) {
+      super(service);
+      this.call = call;
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      int bytes = message instanceof MessageLite lite ? lite.getSerializedSize() : 0;
+      if (refused) {
+        return;
+      }
+      if (bytes <= messageBytesMax) {
+        super.onMessage(message);
+        return;
+      }
+      refused = true;
+      super.onCancel();
+      call.close(Limits.tooLarge(bytes, messageBytesMax), new Metadata());
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!refused) {
+        super.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!refused) {
+        super.onReady();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      if (!refused) {
+        super.onCancel();
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      if (!refused) {
+        super.onComplete();
+      }
+    }
+  }
+}

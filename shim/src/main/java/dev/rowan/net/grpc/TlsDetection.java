@@ -1,0 +1,83 @@
+package dev.rowan.net.grpc;
+
+import dev.rowan.net.grpc.Negotiator.GrpcConnection;
+import dev.rowan.net.tls.TlsContexts;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells TLS from plain text by a connection's first byte, and sets up TLS. The TLS context may have
+ * to be read from files, so another thread provides it. Until then nothing more is read. Runs on
+ * the connection's event loop.
+ */
+final class TlsDetection extends Detection {
+  /** First byte of a TLS handshake. */
+  private static final int HANDSHAKE = 0x16;
+
+  private final TlsContexts tls;
+  private boolean asked;
+
+  TlsDetection(ConnectionSetup setup, TlsContexts tls, @Nullable GrpcConnection grpc) {
+    super(setup, grpc);
+    this.tls = tls;
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+    if (asked) {
+      return;
+    }
+    if (in.getUnsignedByte(in.readerIndex()) == HANDSHAKE) {
+      asked = true;
+      ctx.channel().config().setAutoRead(false);
+      ask(ctx);
+    } else if (setup.plain()) {
+      ctx.pipeline().replace(this, null, setup.protocol(grpc, false));
+    } else {
+      in.skipBytes(in.readableBytes());
+      close(ctx);
+    }
+  }
+
+  private void ask(ChannelHandlerContext ctx) {
+    try {
+      tls.executor()
+          .execute(() -> {
+            SslContext context = tls.current(grpc != null && setup.held().areReleased());
+            ctx.executor().execute(() -> secure(ctx, context));
+          });
+    } catch (RejectedExecutionException e) {
+      // The server is stopping.
+      close(ctx);
+    }
+  }
+
+  private void secure(ChannelHandlerContext ctx, SslContext context) {
+    if (ctx.isRemoved() || !ctx.channel().isActive()) {
+      return;
+    }
+    SslHandler handler = context.newHandler(ctx.alloc(), tls.executor());
+    handler.setHandshakeTimeoutMillis(setup.beginMax().toMillis());
+    handler
+        .handshakeFuture()
+        .addListener(done -> {
+          if (done.isSuccess()) {
+            tls.established(handler.engine().getSession());
+          }
+        });
+    ctx.pipeline().addAfter(ctx.name(), null, setup.protocol(grpc, true));
+    // The new handler gets the bytes of the handshake that have arrived.
+    ctx.pipeline().replace(this, null, handler);
+    ctx.channel().config().setAutoRead(true);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    close(ctx);
+  }
+}

@@ -1,5 +1,0 @@
-/** {@code Main}, and how a server is put together. */
-@NullMarked
-package dev.rowan;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What fills the store, and what is written most. */
-@NullMarked
-package dev.rowan.resources;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * etcd's services except Watch, Lock and Election: one class each, with the checks of their
- * requests.
- */
-@NullMarked
-package dev.rowan.rpc;
-
-import org.jspecify.annotations.NullMarked;

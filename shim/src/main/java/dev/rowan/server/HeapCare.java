@@ -1,0 +1,69 @@
+package dev.rowan.server;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Starts a concurrent collection each time the heap's old generation has grown by a third. Each
+ * update makes garbage there: the value that it replaces. By itself, G1 collects it when the heap
+ * is full, and on a busy machine the heap has grown to several times its usual size by then. Runs
+ * on the timer thread.
+ */
+final class HeapCare {
+  private static final Duration PERIOD = Duration.ofSeconds(5);
+
+  /** Bytes of growth that don't matter. */
+  static final long GROWTH_MIN = 24L << 20;
+
+  private final LongSupplier usedBytes;
+  private final Runnable collect;
+
+  /** The least that was in use since a collection was last started. */
+  private long leastBytes = Long.MAX_VALUE;
+
+  /**
+   * Cares for a heap.
+   *
+   * @param usedBytes of the old generation
+   * @param collect starts a collection, without waiting for it
+   */
+  HeapCare(LongSupplier usedBytes, Runnable collect) {
+    this.usedBytes = usedBytes;
+    this.collect = collect;
+  }
+
+  /** Checks the heap periodically, if the JVM has the flags of jvm.options. */
+  static void start(Threads threads) {
+    for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+      if (pool.getName().equals("G1 Old Gen") && collectsConcurrently()) {
+        HeapCare care =
+            new HeapCare(
+                () -> pool.getUsage().getUsed(), () -> threads.collecting.execute(System::gc));
+        threads.every(PERIOD, care::check);
+      }
+    }
+  }
+
+  /**
+   * Whether a collection that is asked for runs next to the other threads. The one that asks waits
+   * for its end.
+   */
+  private static boolean collectsConcurrently() {
+    return Boolean.parseBoolean(
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+            .getVMOption("ExplicitGCInvokesConcurrent")
+            .getValue());
+  }
+
+  void check() {
+    long used = usedBytes.getAsLong();
+    leastBytes = Math.min(leastBytes, used);
+    if (used - leastBytes > Math.max(GROWTH_MIN, leastBytes / 3)) {
+      leastBytes = used;
+      collect.run();
+    }
+  }
+}

@@ -1,0 +1,316 @@
+package dev.rowan.server;
+
+import dev.rowan.api.access.ForwardedCredentials;
+import dev.rowan.api.http.Console;
+import dev.rowan.api.http.Gateway;
+import dev.rowan.api.http.HttpOrigins;
+import dev.rowan.api.http.HttpPipeline;
+import dev.rowan.api.http.Pages;
+import dev.rowan.api.http.Site;
+import dev.rowan.api.http.StartPages;
+import dev.rowan.api.lock.ElectionService;
+import dev.rowan.api.lock.LockService;
+import dev.rowan.backup.transfer.Predecessor;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.grpc.ClientPort;
+import dev.rowan.net.grpc.EventLoops;
+import dev.rowan.net.grpc.LocalChannel;
+import dev.rowan.net.grpc.PortConfig;
+import dev.rowan.net.tls.TlsContexts;
+import dev.rowan.quorum.MemberFailure;
+import dev.rowan.quorum.Quorum;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.telemetry.logging.Logging;
+import dev.rowan.telemetry.metrics.CallTracers;
+import dev.rowan.telemetry.metrics.HealthMetrics;
+import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.telemetry.tracing.Tracing;
+import io.grpc.Channel;
+import io.grpc.ServerServiceDefinition;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A server and the wiring of its parts. Its port opens first, so that a process that waits for its
+ * database or for other members can be told from a dead one. Clients are served once the log is
+ * read. Started and closed by one thread.
+ *
+ * <p>With --socket-reuse-port the port opens last, because until then another process on the same
+ * port gets all connections.
+ */
+public final class Server implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Server.class);
+
+  /** How long running calls may take after a signal, as in etcd. */
+  private static final Duration STOP_GRACE = Duration.ofSeconds(7);
+
+  /** Exit code of a process that cannot go on. */
+  private static final int EXIT_FATAL = 1;
+
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final List<ServerServiceDefinition> services = new ArrayList<>();
+  private final List<Runnable> streamEnds = new ArrayList<>();
+  private final CompletableFuture<Void> removed = new CompletableFuture<>();
+  private volatile List<URI> clientUrls = List.of();
+
+  private Server() {}
+
+  /**
+   * Starts a server.
+   *
+   * @return once clients are served
+   * @throws StartException if it can't start. The parts that had started are stopped
+   */
+  public static Server start(ServerConfig config) throws StartException {
+    return start(config, new CompletableFuture<>());
+  }
+
+  /**
+   * Starts a server.
+   *
+   * @param stopAsked completed when the process is asked to stop. This ends the wait for a quorum's
+   *     other members
+   */
+  public static Server start(ServerConfig config, CompletableFuture<Void> stopAsked)
+      throws StartException {
+    var server = new Server();
+    try {
+      server.open(config, stopAsked);
+      return server;
+    } catch (StartException | RuntimeException e) {
+      server.close();
+      throw e instanceof StartException known ? known : new StartException("cannot start: " + e, e);
+    }
+  }
+
+  private void open(ServerConfig config, CompletableFuture<Void> stopAsked) throws StartException {
+    ServerConfig.Addresses addresses = config.addresses();
+    boolean reusePort = config.isOn(Flag.SOCKET_REUSE_PORT);
+    Metrics metrics = metrics(config);
+    EventLoops loops = part(EventLoops.open(reusePort));
+    CallTracers tracers = tracers(config, metrics);
+    // For what would hold up an event loop: scrapes of the metrics, and large JSON.
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    part(threads::shutdownNow);
+    HealthMetrics checks = new HealthMetrics(metrics.registry());
+    StartPages starting = new StartPages(checks, metrics.registry(), threads);
+    HttpPipeline clients = new HttpPipeline(Site.forClients(starting, access(config, () -> false)));
+    HttpPipeline monitors = new HttpPipeline(Site.forMetrics(starting));
+    TlsContexts tls = config.tls() == null ? null : part(TlsContexts.open(config.tls()));
+    ClientPort port = part(new ClientPort(portConfig(config, tls), loops, tracers, clients));
+    clientUrls = addresses.listen();
+    if (!reusePort) {
+      listen(port, addresses, monitors);
+    }
+
+    Host host = new Host(() -> advertised(config), loops::current, Server::fatal);
+    Quorum quorum = openQuorum(config, starting, stopAsked);
+    LoadedLog read = load(config, quorum, host, starting, stopAsked);
+    Instance instance = part(new Instance(read, quorum, config, metrics, host));
+    var made = new Services(instance, config);
+    services.addAll(made.all());
+    streamEnds.add(() -> instance.endStreams(STOP_GRACE));
+    addLockAndElection(config, made);
+    Gateway gateway = gateway(config, tracers, threads);
+    Pages pages = made.pages(checks, threads);
+    made.prepareLogins();
+
+    part(() -> port.stop(STOP_GRACE, () -> streamEnds.forEach(Runnable::run)));
+    port.begin(services);
+    Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
+    clients.serve(Site.forClients(pages, gateway, console, access(config, made::authEnabled)));
+    monitors.serve(Site.forMetrics(pages));
+    if (reusePort) {
+      listen(port, addresses, monitors);
+    }
+    if (quorum != null) {
+      // This runs first at a stop, so that the next leader takes over calls that still run.
+      part(quorum::handOver);
+    }
+    if (instance.members != null) {
+      // As in etcd, a member is ready once it counts as started: installers then add the next one.
+      CompletableFuture.anyOf(instance.members.published(), stopAsked, removed)
+          .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
+          .join();
+    }
+  }
+
+  private static Metrics metrics(ServerConfig config) {
+    return new Metrics(
+        Version.rowan(),
+        config.duration(Flag.WARNING_UNARY_REQUEST_DURATION),
+        config.duration(Flag.WARNING_APPLY_DURATION));
+  }
+
+  private CallTracers tracers(ServerConfig config, Metrics metrics) {
+    if (config.extensiveMetrics()) {
+      metrics.rpc().enableExtensive();
+    }
+    return config.tracing() == null
+        ? metrics.rpc()
+        : metrics.rpc().and(part(Tracing.open(config.tracing())));
+  }
+
+  private void listen(ClientPort port, ServerConfig.Addresses addresses, HttpPipeline monitors)
+      throws StartException {
+    port.listen();
+    clientUrls = port.urls();
+    var _ = port.serve(addresses.metrics(), monitors);
+  }
+
+  private @Nullable Quorum openQuorum(
+      ServerConfig config, StartPages starting, CompletableFuture<Void> stopAsked)
+      throws StartException {
+    if (config.quorum() == null) {
+      return null;
+    }
+    starting.reached(StartPages.Stage.MEMBERS);
+    // The options refuse a quorum over anything but a file.
+    Endpoint.Sqlite endpoint = (Endpoint.Sqlite) config.endpoint();
+    try {
+      if (!config.isOn(Flag.BEGIN_EMPTY)) {
+        Predecessor.check(config.quorum(), endpoint);
+      }
+      Quorum quorum = Quorum.open(config.quorum(), endpoint.file(), stopAsked);
+      quorum.whenEnded(() -> removed.complete(null), Server::fatal);
+      return quorum;
+    } catch (StartException e) {
+      throw Predecessor.explain(e, config.quorum(), endpoint);
+    } catch (LogException e) {
+      throw unusable(config.endpoint(), e);
+    }
+  }
+
+  private static StartException unusable(Endpoint endpoint, LogException e) {
+    String message =
+        endpoint instanceof Endpoint.Sqlite(Path file)
+            ? Predecessor.explain(e, file)
+            : String.valueOf(e.getMessage());
+    return new StartException(message, e);
+  }
+
+  /** Adds two services that call the other ones, with their caller's credentials. */
+  private void addLockAndElection(ServerConfig config, Services made) throws StartException {
+    Channel channel = localChannel(config, CallTracers.none());
+    services.add(made.guarded(new LockService(channel).bindService()));
+    services.add(made.guarded(new ElectionService(channel).bindService()));
+  }
+
+  private Channel localChannel(ServerConfig config, CallTracers tracers) throws StartException {
+    int messageBytesMax = config.limits().messageBytesMax();
+    return part(LocalChannel.open(services, messageBytesMax, tracers, new ForwardedCredentials()))
+        .channel();
+  }
+
+  private @Nullable Gateway gateway(ServerConfig config, CallTracers tracers, Executor threads)
+      throws StartException {
+    if (!config.isOn(Flag.ENABLE_GRPC_GATEWAY)) {
+      return null;
+    }
+    threads.execute(Gateway::prepare);
+    return new Gateway(localChannel(config, tracers), config.limits().messageBytesMax(), threads);
+  }
+
+  private static HttpOrigins access(ServerConfig config, BooleanSupplier authEnabled) {
+    return new HttpOrigins(
+        config.http().origins(),
+        config.http().hosts(),
+        () -> config.isOn(Flag.CLIENT_CERT_AUTH) && authEnabled.getAsBoolean());
+  }
+
+  private static PortConfig portConfig(ServerConfig config, @Nullable TlsContexts tls) {
+    ServerConfig.Addresses addresses = config.addresses();
+    return new PortConfig(
+        addresses.listen(),
+        addresses.http(),
+        tls,
+        config.limits(),
+        config.keepalive(),
+        ClientPort.BEGIN_MAX);
+  }
+
+  private static LoadedLog load(
+      ServerConfig config,
+      @Nullable Quorum quorum,
+      Host host,
+      StartPages starting,
+      CompletableFuture<Void> stopAsked)
+      throws StartException {
+    try {
+      var opening = new Opening(config, host.clientUrls(), starting, stopAsked);
+      return quorum == null ? opening.open() : opening.read(quorum.log(), quorum);
+    } catch (LogException e) {
+      throw unusable(config.endpoint(), e);
+    }
+  }
+
+  /** Ends the process: it must not go on without a working store. */
+  private static void fatal(Throwable cause) {
+    LOG.atError()
+        .addMarker(Logging.FATAL)
+        .setCause(cause)
+        .log("the store cannot go on; the process ends");
+    Runtime.getRuntime().halt(EXIT_FATAL);
+  }
+
+  /** Ends the process of a member that can't write its part of the quorum's log. */
+  private static void fatal(MemberFailure failure) {
+    LOG.atError().addMarker(Logging.FATAL).log(failure.toString());
+    Runtime.getRuntime().halt(EXIT_FATAL);
+  }
+
+  /**
+   * Completed when the other members have removed this one from the quorum. The process is then to
+   * stop.
+   */
+  public CompletableFuture<Void> removed() {
+    return removed;
+  }
+
+  private List<String> advertised(ServerConfig config) {
+    List<URI> advertised = config.addresses().advertise();
+    return (advertised.isEmpty() ? clientUrls : advertised).stream().map(URI::toString).toList();
+  }
+
+  /** The URLs at which clients are served, with the ports that were bound. */
+  public List<URI> clientUrls() {
+    return clientUrls;
+  }
+
+  private <T extends AutoCloseable> T part(T part) {
+    parts.push(part);
+    return part;
+  }
+
+  /** Stops serving, waits for running calls for at most seven seconds, and closes every part. */
+  @Override
+  public void close() {
+    while (!parts.isEmpty()) {
+      AutoCloseable part = parts.pop();
+      try {
+        part.close();
+      } catch (Exception e) {
+        // The others are still to be closed.
+        LOG.atError().setCause(e).log("a part of the server did not close");
+      }
+    }
+  }
+}

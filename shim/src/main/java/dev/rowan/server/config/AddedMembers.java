@@ -1,0 +1,92 @@
+package dev.rowan.server.config;
+
+import dev.rowan.quorum.PeerUrl;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Reads what {@code etcdctl member add} prints. Its list has no name for a member that hasn't
+ * started. Names may repeat and have any character, and URLs may be ones that nobody can dial. Only
+ * this member's name and the URLs count: the running members check the URLs.
+ */
+final class AddedMembers {
+  private static final Pattern ENTRY = Pattern.compile("(?is)(.*?)=\\s*((?:https?|unixs?):.*)");
+
+  private static final String STATE = "ETCD_INITIAL_CLUSTER_STATE";
+
+  private static final List<String> PRINTED =
+      List.of("ETCD_NAME", "ETCD_INITIAL_CLUSTER", "ETCD_INITIAL_ADVERTISE_PEER_URLS", STATE);
+
+  private AddedMembers() {}
+
+  /**
+   * The URLs by name. Those of members without a name are under the empty one.
+   *
+   * @param name of this member
+   * @param advertised its URLs, which tell it from another member of its name; may be empty
+   */
+  static Map<String, List<PeerUrl>> urls(String list, String name, String advertised) {
+    List<PeerUrl> own =
+        Stream.of(advertised.split(",", -1)).map(PeerUrl::listed).filter(Objects::nonNull).toList();
+    Map<String, List<PeerUrl>> urls = new TreeMap<>();
+    String before = "";
+    for (String part : list.split(",", -1)) {
+      Matcher entry = ENTRY.matcher(part);
+      if (!entry.matches()) {
+        before += part + ",";
+        continue;
+      }
+      // A name with commas began in the parts before.
+      String whole = ("," + before + entry.group(1)).strip();
+      String last = entry.group(1).strip();
+      before = "";
+      PeerUrl url = PeerUrl.listed(entry.group(2));
+      if (url != null) {
+        boolean mine = last.equals(name.strip()) || whole.endsWith("," + name.stripTrailing());
+        add(urls, mine ? name : last, url);
+      }
+    }
+    List<PeerUrl> named = urls.get(name);
+    if (named != null && !own.isEmpty() && named.containsAll(own)) {
+      named.stream().filter(url -> !own.contains(url)).toList().forEach(url -> add(urls, "", url));
+      named.retainAll(own);
+    }
+    return urls;
+  }
+
+  private static void add(Map<String, List<PeerUrl>> urls, String name, PeerUrl url) {
+    List<PeerUrl> named = urls.computeIfAbsent(name, first -> new ArrayList<>());
+    if (!named.contains(url)) {
+      named.add(url);
+    }
+  }
+
+  /**
+   * Removes the quotes of the printed variables, which {@code docker --env-file} and {@code export
+   * $(...)} pass on. The state shows whether that happened: no other value of it has quotes.
+   */
+  static Map<String, String> unquoted(Map<String, String> env) {
+    if (!"\"existing\"".equals(env.get(STATE))) {
+      return env;
+    }
+    Map<String, String> plain = new HashMap<>(env);
+    for (String variable : PRINTED) {
+      plain.computeIfPresent(variable, (key, value) -> unquoted(value));
+    }
+    return plain;
+  }
+
+  private static String unquoted(String value) {
+    boolean quoted = value.length() > 1 && value.startsWith("\"") && value.endsWith("\"");
+    return quoted
+        ? value.substring(1, value.length() - 1).replaceAll("\\\\([\"\\\\])", "$1")
+        : value;
+  }
+}

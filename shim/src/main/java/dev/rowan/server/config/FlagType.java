@@ -1,0 +1,76 @@
+package dev.rowan.server.config;
+
+/**
+ * The type of a flag's value: its placeholder in the help, its description in errors, and the range
+ * of a number. If the value is one of several words, the placeholder lists them.
+ */
+public enum FlagType {
+  TEXT("text", "text"),
+  PATH("path", "a path"),
+  DATABASE("URL", "sqlite:///path, or postgres:// or mysql://user:password@host:port/database"),
+  URLS("URL,...", "a list of URLs like http://127.0.0.1:2379, separated by commas"),
+  PREFIXES("prefix,...", "a list of prefixes, separated by commas"),
+  NAMES("name,...", "a list of names, separated by commas"),
+  MEMBERS(
+      "name=URL,...",
+      "a list like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a port"),
+  PEER_URLS("URL,...", "a list of URLs like http://10.0.0.1:2380, separated by commas"),
+  LISTEN_PEER("URL,...", "a list of URLs like http://0.0.0.0:2380, separated by commas"),
+  CLUSTER_STATE("new|existing", "new or existing"),
+  TLS_VERSION("version", "TLS1.2 or TLS1.3"),
+  SUITES("suite,...", "a list of cipher suites by their Go names, separated by commas"),
+  ORIGINS("origin,...", "* or a list of origins like https://example.com, separated by commas"),
+  HOSTS("host,...", "* or a list of host names, separated by commas"),
+  DURATION("duration", "a duration like 100ms, 5s or 1h30m"),
+  MILLIS("ms", "a number of milliseconds above 0", 1, Integer.MAX_VALUE),
+  COUNT("number", "a number above 0", 1, Integer.MAX_VALUE),
+  STREAMS("number", "a number above 0", 1, 0xffffffffL),
+  WHOLE("number", "0 or a number above 0", 0, Long.MAX_VALUE),
+  YEARS("years", "a number of years from 1 to 1000", 1, 1000),
+  /** The length of a message must fit into an int, with 512 KiB for gRPC's overhead. */
+  BYTES("bytes", "a number of bytes from 1 to 2146959359", 1, Integer.MAX_VALUE - 512L * 1024),
+  QUOTA(
+      "bytes",
+      "a number of bytes, 0 for 2 GiB, or a negative number for no limit",
+      Long.MIN_VALUE,
+      Long.MAX_VALUE),
+  BOOL("", "true or false"),
+  COMPACTION_MODE("periodic|revision", "periodic or revision"),
+  RETENTION(
+      "hours|duration|number",
+      "a number of hours or a duration of at least 100ms, or a number of revisions if"
+          + " --auto-compaction-mode is revision"),
+  TOKENS("simple|jwt,...", "simple, or jwt,sign-method=...,pub-key=...,priv-key=...,ttl=..."),
+  /** One and a half times the largest, in nanoseconds, must fit into a long. */
+  SECONDS("seconds", "a number of seconds up to 1000000000, or 0 for 300", 0, 1_000_000_000),
+  COST("number", "a number from 4 to 31", 4, 31),
+  METRICS_EXTENT("basic|extensive", "basic or extensive"),
+  LEVEL("debug|info|warn|error|panic|fatal", "debug, info, warn, error, panic or fatal"),
+  ADDRESS("host:port", "a host and a port like localhost:4317"),
+  PER_MILLION("number", "a number from 0 to 1000000", 0, 1_000_000),
+  LINES("json|console", "json or console"),
+  KINE_LINES("plain|json", "plain or json"),
+  OUTPUTS("output,...", "a list of default, stderr, stdout or file paths, separated by commas"),
+  /** A value without a description in errors. */
+  ANY("", "");
+
+  public final String placeholder;
+  final String expected;
+  final long min;
+  final long max;
+
+  FlagType(String placeholder, String expected) {
+    this(placeholder, expected, 0, 0);
+  }
+
+  FlagType(String placeholder, String expected, long min, long max) {
+    this.placeholder = placeholder;
+    this.expected = expected;
+    this.min = min;
+    this.max = max;
+  }
+
+  boolean isNumber() {
+    return max > 0;
+  }
+}

@@ -1,0 +1,57 @@
+package dev.rowan.server.config;
+
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The names of kine's flags. {@code rowan kine} takes them, and the server points to that command.
+ */
+public final class KineFlags {
+  /** kine's default. Deployments mount volumes there. */
+  public static final Path DEFAULT_FILE = Path.of("./db/state.db");
+
+  public static final Set<String> VALUED =
+      Set.of(
+          "listen-address",
+          "endpoint",
+          "ca-file",
+          "cert-file",
+          "key-file",
+          "log-format",
+          "metrics-bind-address",
+          "server-cert-file",
+          "server-key-file",
+          "trusted-ca-file",
+          "watch-progress-notify-interval",
+          "compact-interval",
+          "compact-min-retain",
+          "compact-batch-size");
+
+  public static final String PROFILING = "metrics-enable-profiling";
+
+  public static final Set<String> SWITCHES =
+      Set.of("skip-verify", "metrics-ignore-tls-config", "debug", "help", "version", PROFILING);
+
+  /** Flags that tune parts of kine that Rowan does not have. */
+  public static final Set<String> WITHOUT_MEANING =
+      Set.of(
+          "datastore-max-idle-connections",
+          "datastore-max-open-connections",
+          "datastore-connection-max-lifetime",
+          "datastore-connection-max-idle-time",
+          "datastore-poll-interval",
+          "slow-sql-threshold",
+          "slow-sql-warning-threshold",
+          "emulated-etcd-version",
+          "compact-interval-jitter",
+          "compact-timeout",
+          "poll-batch-size");
+
+  private KineFlags() {}
+
+  /** Whether kine has a flag. */
+  public static boolean isKnown(String name) {
+    return Stream.of(VALUED, SWITCHES, WITHOUT_MEANING).anyMatch(flags -> flags.contains(name));
+  }
+}

@@ -1,0 +1,337 @@
+package dev.rowan.server.config;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.HostPort;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.net.grpc.Keepalive;
+import dev.rowan.net.grpc.Limits;
+import dev.rowan.server.config.ServerConfig.Addresses;
+import dev.rowan.server.config.ServerConfig.Http;
+import dev.rowan.server.config.ServerConfig.Timing;
+import dev.rowan.store.compaction.Retention;
+import dev.rowan.store.history.HistoryConfig;
+import dev.rowan.store.history.KeptKeys;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a {@link ServerConfig} of flags. Refuses values out of range and flags that contradict each
+ * other.
+ */
+public final class Options {
+
+  /** etcd's minimum of --watch-progress-notify-interval. */
+  private static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
+
+  /** etcd's maximum of --election-timeout. */
+  private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(50);
+
+  private static final int HEARTBEATS_PER_ELECTION_MIN = 5;
+
+  /** What 0 stands for in --history-quota-bytes: 2 GiB. */
+  private static final long HISTORY_BYTES = 2L << 30;
+
+  /** With a shorter time, the store would do nothing but compact. */
+  private static final Duration RETENTION_MIN = Duration.ofMillis(100);
+
+  /** etcd's default of --initial-advertise-peer-urls. */
+  private static final String DEFAULT_PEER_URL = "http://localhost:2380";
+
+  private static final Pattern ORIGIN = Pattern.compile("https?://[^/\\s]+");
+  private static final Pattern HOST = Pattern.compile("[^/\\s]+");
+
+  private final Flags flags;
+
+  private Options(Flags flags) {
+    this.flags = flags;
+  }
+
+  /**
+   * Reads the server's options.
+   *
+   * @param connection options that are added to the database's URL if it doesn't have them
+   * @param terminal whether standard error is a terminal, which sets the default log format
+   */
+  public static ServerConfig server(Flags flags, Map<String, String> connection, boolean terminal)
+      throws UsageException {
+    return new Options(flags).config(endpoint(flags, connection), terminal);
+  }
+
+  private ServerConfig config(Endpoint endpoint, boolean terminal) throws UsageException {
+    Addresses addresses = addresses();
+    Limits limits = limits();
+    Timing timing = timing();
+    return new ServerConfig(
+        flags.values(),
+        flags.get(Flag.NAME).text(),
+        endpoint,
+        addresses,
+        TlsOptions.read(flags, addresses, certificates(endpoint)),
+        limits,
+        keepalive(),
+        timing,
+        retention(),
+        history(),
+        AuthOptions.read(flags),
+        LogOptions.log(flags, terminal),
+        TracingOptions.read(flags),
+        http(),
+        flags.get(Flag.METRICS).word().equals("extensive"),
+        QuorumOptions.read(flags, endpoint, addresses, limits, timing),
+        new ServerConfig.Kine(kine(endpoint), false));
+  }
+
+  /**
+   * Where a kine has its data that was started with the same endpoint, or without one. K3s has it
+   * in a directory that somebody may name in --data-dir.
+   */
+  private Endpoint kine(Endpoint endpoint) throws UsageException {
+    if (flags.given(Flag.ENDPOINT) != null) {
+      return KineEndpoint.of(flags.get(Flag.ENDPOINT).text(), endpoint);
+    }
+    Path file = KineFlags.DEFAULT_FILE;
+    return new Endpoint.Sqlite(
+        flags.given(Flag.DATA_DIR) == null ? file : dataDir(flags).resolve(file.getFileName()));
+  }
+
+  /** The store that --endpoint, or else --data-dir, locates. */
+  public static Endpoint endpoint(Flags flags) throws UsageException {
+    return endpoint(flags, Map.of());
+  }
+
+  private static Endpoint endpoint(Flags flags, Map<String, String> connection)
+      throws UsageException {
+    FlagValue endpoint = flags.given(Flag.ENDPOINT);
+    if (endpoint != null && flags.given(Flag.DATA_DIR) != null) {
+      throw flags.contradiction(
+          Flag.ENDPOINT, Flag.DATA_DIR, " cannot be used together: both set where the data is");
+    }
+    Path dataDir = dataDir(flags);
+    try {
+      return Endpoint.parse(
+          endpoint == null ? "" : endpoint.text(), dataDir, connection, flags.env);
+    } catch (IllegalArgumentException e) {
+      throw flags.get(Flag.ENDPOINT).error(": " + e.getMessage());
+    }
+  }
+
+  private static Path dataDir(Flags flags) throws UsageException {
+    FlagValue dataDir = flags.given(Flag.DATA_DIR);
+    return dataDir != null
+        ? dataDir.path()
+        : FlagValue.path(Flag.DATA_DIR.dashed(), flags.get(Flag.NAME).text() + ".rowan");
+  }
+
+  /** The directory for a self-signed certificate: next to the data, as in etcd. */
+  private Path certificates(Endpoint endpoint) throws UsageException {
+    Path directory =
+        endpoint instanceof Endpoint.Sqlite sqlite
+            ? sqlite.file().toAbsolutePath().getParent()
+            : dataDir(flags);
+    return Path.of(String.valueOf(directory), "fixtures", "client");
+  }
+
+  private Addresses addresses() throws UsageException {
+    List<URI> listen = urls(Flag.LISTEN_CLIENT_URLS);
+    List<URI> http = urls(Flag.LISTEN_CLIENT_HTTP_URLS);
+    for (URI url : http) {
+      if (url.getPort() != 0 && listen.stream().anyMatch(other -> isSameAddress(url, other))) {
+        throw flags.contradiction(
+            Flag.LISTEN_CLIENT_HTTP_URLS,
+            Flag.LISTEN_CLIENT_URLS,
+            " must differ: both have " + url);
+      }
+    }
+    List<URI> metrics = urls(Flag.LISTEN_METRICS_URLS);
+    List<URI> advertise =
+        flags.given(Flag.ADVERTISE_CLIENT_URLS) == null
+            ? List.of()
+            : urls(Flag.ADVERTISE_CLIENT_URLS);
+    FlagValue listenFlag = flags.get(Flag.LISTEN_CLIENT_URLS);
+    if (listen.isEmpty()) {
+      throw listenFlag.malformed();
+    }
+    if (advertise.isEmpty() && listen.stream().anyMatch(Options::isWildcard)) {
+      flags.note(
+          "--advertise-client-urls is not set: clients cannot use the address in member lists",
+          listenFlag);
+    }
+    FlagValue peers = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
+    return new Addresses(
+        listen,
+        http,
+        advertise,
+        metrics,
+        peers == null || peers.names().isEmpty() ? List.of(DEFAULT_PEER_URL) : peers.names());
+  }
+
+  private static boolean isSameAddress(URI one, URI other) {
+    return one.getRawSchemeSpecificPart().equals(other.getRawSchemeSpecificPart());
+  }
+
+  private Http http() throws UsageException {
+    if (flags.get(Flag.ENABLE_CONSOLE).bool() && !flags.get(Flag.ENABLE_GRPC_GATEWAY).bool()) {
+      throw flags
+          .get(Flag.ENABLE_CONSOLE)
+          .error(
+              " needs the JSON gateway, which "
+                  + flags.get(Flag.ENABLE_GRPC_GATEWAY).label()
+                  + " switches off. Remove one of the two");
+    }
+    Set<String> hosts = names(Flag.HOST_WHITELIST, HOST);
+    return new Http(
+        origins(),
+        hosts.isEmpty() ? Set.of("*") : hosts,
+        flags.get(Flag.METRICS_KEY_PREFIXES).names());
+  }
+
+  /** The console brings credentials into a browser, so other origins must then be named. */
+  private Set<String> origins() throws UsageException {
+    Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);
+    if (!flags.get(Flag.ENABLE_CONSOLE).bool()) {
+      return named.isEmpty() ? Set.of("*") : named;
+    }
+    if (named.contains("*")) {
+      flags.note(
+          "any website can use the store through a browser that opens the console: remove the flag",
+          flags.get(Flag.CORS));
+    }
+    return named;
+  }
+
+  /** Names that match a pattern, or {@code *}. */
+  private Set<String> names(Flag flag, Pattern form) throws UsageException {
+    FlagValue value = flags.get(flag);
+    Set<String> names = new LinkedHashSet<>(value.list());
+    for (String name : names) {
+      if (!name.equals("*") && !form.matcher(name).matches()) {
+        throw value.malformed();
+      }
+    }
+    return names;
+  }
+
+  private static boolean isWildcard(URI url) {
+    return List.of("0.0.0.0", "[::]").contains(String.valueOf(url.getHost()));
+  }
+
+  private List<URI> urls(Flag flag) throws UsageException {
+    FlagValue value = flags.get(flag);
+    List<URI> urls = new ArrayList<>();
+    for (String part : value.list()) {
+      urls.add(url(value, part));
+    }
+    return urls;
+  }
+
+  private static URI url(FlagValue value, String text) throws UsageException {
+    URI url;
+    try {
+      url = new URI(text);
+    } catch (URISyntaxException e) {
+      throw value.malformed();
+    }
+    String scheme = String.valueOf(url.getScheme());
+    if (scheme.equals("unix") || scheme.equals("unixs")) {
+      if (url.isOpaque() || url.getQuery() != null || url.getFragment() != null) {
+        throw value.malformed();
+      }
+      return url;
+    }
+    boolean http = scheme.equals("http") || scheme.equals("https");
+    String path = url.getRawPath();
+    boolean bare = path == null || path.isEmpty() || path.equals("/");
+    HostPort address = HostPort.find(url);
+    boolean located = address != null && address.port() >= 0;
+    if (!http || !located || !bare) {
+      throw value.malformed();
+    }
+    return url;
+  }
+
+  private Limits limits() throws UsageException {
+    return new Limits(
+        flags.get(Flag.MAX_TXN_OPS).count(),
+        flags.get(Flag.MAX_REQUEST_BYTES).count(),
+        flags.get(Flag.MAX_CONCURRENT_STREAMS).count(),
+        flags.get(Flag.QUOTA_BACKEND_BYTES).number());
+  }
+
+  private Keepalive keepalive() throws UsageException {
+    return new Keepalive(
+        flags.get(Flag.GRPC_KEEPALIVE_MIN_TIME).duration(),
+        flags.get(Flag.GRPC_KEEPALIVE_INTERVAL).duration(),
+        flags.get(Flag.GRPC_KEEPALIVE_TIMEOUT).duration());
+  }
+
+  private Timing timing() throws UsageException {
+    FlagValue electionFlag = flags.get(Flag.ELECTION_TIMEOUT);
+    FlagValue heartbeatFlag = flags.get(Flag.HEARTBEAT_INTERVAL);
+    FlagValue progressFlag = flags.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL);
+    Duration heartbeat = Duration.ofMillis(heartbeatFlag.number());
+    Duration election = Duration.ofMillis(electionFlag.number());
+    if (election.compareTo(heartbeat.multipliedBy(HEARTBEATS_PER_ELECTION_MIN)) < 0) {
+      throw electionFlag.error(" must be at least 5 times " + heartbeatFlag.label());
+    }
+    if (election.compareTo(ELECTION_TIMEOUT_MAX) > 0) {
+      throw electionFlag.error(" must be at most 50000 ms");
+    }
+    if (progressFlag.duration().compareTo(PROGRESS_INTERVAL_MIN) < 0) {
+      throw progressFlag.error(" must be at least 100ms");
+    }
+    return new Timing(heartbeat, election);
+  }
+
+  private @Nullable HistoryConfig history() throws UsageException {
+    Duration retention = flags.get(Flag.HISTORY_RETENTION).duration();
+    if (retention.isZero()) {
+      for (Flag flag : List.of(Flag.HISTORY_QUOTA_BYTES, Flag.HISTORY_EXCLUDE)) {
+        if (flags.given(flag) != null) {
+          flags.note("this flag has no effect without --history-retention", flags.get(flag));
+        }
+      }
+      return null;
+    }
+    long quota = flags.get(Flag.HISTORY_QUOTA_BYTES).number();
+    return new HistoryConfig(
+        retention,
+        quota == 0 ? HISTORY_BYTES : quota < 0 ? Long.MAX_VALUE : quota,
+        new KeptKeys(
+            flags.get(Flag.HISTORY_EXCLUDE).names().stream()
+                .map(ByteString::copyFromUtf8)
+                .toList()));
+  }
+
+  /** CFG-3: a number without a unit counts hours, or revisions. */
+  private Retention retention() throws UsageException {
+    boolean revisions = flags.get(Flag.AUTO_COMPACTION_MODE).word().equals("revision");
+    FlagValue kept = flags.get(Flag.AUTO_COMPACTION_RETENTION);
+    boolean bare = kept.text().matches("\\d+");
+    try {
+      if (revisions && bare) {
+        long number = Long.parseLong(kept.text());
+        return number == 0 ? new Retention.Everything() : new Retention.Revisions(number);
+      }
+      Duration period = GoDuration.parse(bare ? kept.text() + "h" : kept.text());
+      if (period.isZero()) {
+        return new Retention.Everything();
+      }
+      if (!revisions && period.compareTo(RETENTION_MIN) >= 0) {
+        return new Retention.Period(period);
+      }
+    } catch (IllegalArgumentException e) {
+      // Refused below, like a time that is too short.
+    }
+    throw kept.malformed();
+  }
+}

@@ -1,0 +1,194 @@
+package dev.rowan.server.config;
+
+import dev.rowan.net.tls.PeerTlsConfig;
+import dev.rowan.net.tls.TlsConfig;
+import dev.rowan.quorum.PeerUrl;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a {@link PeerTlsConfig} of the flags about TLS between members. */
+final class PeerTlsOptions {
+  /** Flags that contradict --peer-auto-tls: a self-signed certificate identifies nobody. */
+  private static final List<Flag> CHECKS =
+      List.of(
+          Flag.PEER_CLIENT_CERT_AUTH,
+          Flag.PEER_TRUSTED_CA_FILE,
+          Flag.PEER_CRL_FILE,
+          Flag.PEER_CERT_ALLOWED_CN,
+          Flag.PEER_CERT_ALLOWED_HOSTNAME,
+          Flag.PEER_CLIENT_CERT_FILE);
+
+  private final Flags flags;
+
+  private PeerTlsOptions(Flags flags) {
+    this.flags = flags;
+  }
+
+  /**
+   * Reads the flags.
+   *
+   * @param listen those with https or unixs need a certificate
+   * @param named this member's URLs for the others, which a self-signed certificate names
+   * @param directory the data directory, where a self-signed certificate is kept
+   * @return null if this member has no certificate
+   */
+  static @Nullable PeerTlsConfig read(
+      Flags flags, List<PeerUrl> listen, List<PeerUrl> named, Path directory)
+      throws UsageException {
+    return new PeerTlsOptions(flags).config(listen, named, directory);
+  }
+
+  private @Nullable PeerTlsConfig config(List<PeerUrl> listen, List<PeerUrl> named, Path directory)
+      throws UsageException {
+    TlsOptions.checkPair(flags, Flag.PEER_CERT_FILE, Flag.PEER_KEY_FILE);
+    TlsOptions.checkPair(flags, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
+    if (flags.has(Flag.PEER_CERT_ALLOWED_CN) && flags.has(Flag.PEER_CERT_ALLOWED_HOSTNAME)) {
+      throw flags.contradiction(
+          Flag.PEER_CERT_ALLOWED_CN, Flag.PEER_CERT_ALLOWED_HOSTNAME, " cannot be used together");
+    }
+    boolean given = flags.has(Flag.PEER_CERT_FILE);
+    boolean made = flags.get(Flag.PEER_AUTO_TLS).bool() && !given;
+    PeerUrl secure = listen.stream().filter(PeerUrl::secure).findFirst().orElse(null);
+    if (secure == null) {
+      notePlain(listen.getFirst());
+      return forDialling(given, made, named, directory);
+    }
+    if (!given && !made) {
+      throw new UsageException(
+          "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for "
+              + secure
+              + ", or --peer-auto-tls");
+    }
+    if (given && flags.get(Flag.PEER_AUTO_TLS).bool()) {
+      flags.note(
+          "this flag has no effect: a certificate file is set", flags.get(Flag.PEER_AUTO_TLS));
+    }
+    if (!made) {
+      noteUnchecked();
+      return ofFiles();
+    }
+    checkSelfSigned();
+    noteSelfSigned();
+    return selfSigned(Stream.concat(listen.stream(), named.stream()).toList(), directory);
+  }
+
+  /** A member that listens without TLS needs its certificate for members that use TLS. */
+  private @Nullable PeerTlsConfig forDialling(
+      boolean given, boolean made, List<PeerUrl> named, Path directory) {
+    try {
+      if (made) {
+        checkSelfSigned();
+        return selfSigned(named, directory);
+      }
+      return given ? ofFiles() : null;
+    } catch (UsageException e) {
+      flags.note(
+          "this member cannot reach members with TLS: " + e.getMessage(),
+          flags.get(made ? Flag.PEER_AUTO_TLS : Flag.PEER_CERT_FILE));
+      return null;
+    }
+  }
+
+  private PeerTlsConfig.Callers callers() throws UsageException {
+    FlagValue skipped = flags.get(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
+    if (skipped.isEmpty()) {
+      return PeerTlsConfig.Callers.ADDRESS_OR_MEMBER;
+    }
+    return skipped.bool() ? PeerTlsConfig.Callers.ANY : PeerTlsConfig.Callers.ADDRESS;
+  }
+
+  private boolean required() throws UsageException {
+    return flags.get(Flag.PEER_CLIENT_CERT_AUTH).bool() || flags.has(Flag.PEER_TRUSTED_CA_FILE);
+  }
+
+  private void noteUnchecked() throws UsageException {
+    if (!required()) {
+      flags.note(
+          "without --peer-client-cert-auth or --peer-trusted-ca-file, anyone who reaches "
+              + Flag.LISTEN_PEER_URLS.dashed()
+              + " is accepted as a member",
+          flags.get(Flag.PEER_CERT_FILE));
+    }
+  }
+
+  private PeerTlsConfig ofFiles() throws UsageException {
+    TlsConfig.Clients members =
+        new TlsConfig.Clients(
+            required(),
+            flags.get(Flag.PEER_TRUSTED_CA_FILE).pathOrNull(),
+            flags.get(Flag.PEER_CRL_FILE).pathOrNull(),
+            flags.get(Flag.PEER_CERT_ALLOWED_HOSTNAME).names());
+    Path cert = flags.get(Flag.PEER_CERT_FILE).path();
+    Path key = flags.get(Flag.PEER_KEY_FILE).path();
+    boolean other = flags.has(Flag.PEER_CLIENT_CERT_FILE);
+    return config(
+        cert,
+        key,
+        null,
+        members,
+        other ? flags.get(Flag.PEER_CLIENT_CERT_FILE).path() : cert,
+        other ? flags.get(Flag.PEER_CLIENT_KEY_FILE).path() : key);
+  }
+
+  private void checkSelfSigned() throws UsageException {
+    for (Flag check : CHECKS) {
+      if (!flags.changesNothing(check)) {
+        throw flags.contradiction(Flag.PEER_AUTO_TLS, check, " cannot be used together");
+      }
+    }
+  }
+
+  private void noteSelfSigned() {
+    flags.note(
+        "self-signed certificates identify nobody: anyone who reaches "
+            + Flag.LISTEN_PEER_URLS.dashed()
+            + " is accepted as a member",
+        flags.get(Flag.PEER_AUTO_TLS));
+  }
+
+  private PeerTlsConfig selfSigned(List<PeerUrl> named, Path directory) throws UsageException {
+    Path certificates = directory.resolve("fixtures").resolve("peer");
+    Path cert = certificates.resolve("cert.pem");
+    Path key = certificates.resolve("key.pem");
+    Stream<String> hosts = named.stream().map(PeerUrl::host);
+    return config(
+        cert,
+        key,
+        new TlsConfig.SelfSigned(
+            flags.get(Flag.SELF_SIGNED_CERT_VALIDITY).count(), TlsOptions.hosts(hosts)),
+        new TlsConfig.Clients(false, null, null, List.of()),
+        cert,
+        key);
+  }
+
+  private PeerTlsConfig config(
+      Path cert,
+      Path key,
+      TlsConfig.@Nullable SelfSigned made,
+      TlsConfig.Clients members,
+      Path callCert,
+      Path callKey)
+      throws UsageException {
+    List<String> protocols = TlsOptions.protocols(flags);
+    List<String> suites = TlsOptions.suites(flags, protocols);
+    return new PeerTlsConfig(
+        new TlsConfig(cert, key, made, members, protocols, suites),
+        callCert,
+        callKey,
+        flags.get(Flag.PEER_CERT_ALLOWED_CN).names(),
+        callers());
+  }
+
+  /** As in etcd, warns of TLS flags without an https URL. */
+  private void notePlain(PeerUrl listen) throws UsageException {
+    for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_CLIENT_CERT_AUTH, Flag.PEER_AUTO_TLS)) {
+      if (!flags.changesNothing(flag)) {
+        flags.note(
+            "this flag has no effect for " + listen + ", only for members with https://",
+            flags.get(flag));
+      }
+    }
+  }
+}

@@ -1,0 +1,376 @@
+package dev.rowan.server.config;
+
+import dev.rowan.base.etcd.HostPort;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.grpc.Limits;
+import dev.rowan.quorum.MemberFolder;
+import dev.rowan.quorum.PeerUrl;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.QuorumConfig.Member;
+import dev.rowan.quorum.QuorumConfig.Start;
+import dev.rowan.quorum.SeededMember;
+import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.server.config.ServerConfig.Addresses;
+import dev.rowan.server.config.ServerConfig.Timing;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a {@link QuorumConfig} of a member's flags. Refuses flags that contradict each other. */
+public final class QuorumOptions {
+  private static final int MIB = 1 << 20;
+
+  /**
+   * Size of a log entry without its requests. Each member reserves memory for one entry. Half of an
+   * entry holds a batch; larger batches take several entries.
+   */
+  private static final int ENTRY_BYTES_BASE = 2 * MIB;
+
+  /** Each half of an entry has room for the largest request. */
+  private static final int REQUESTS_PER_ENTRY = 2;
+
+  /** Maximum of --max-request-bytes. Every member holds requests in memory. */
+  private static final int REQUEST_BYTES_MAX = 64 * MIB;
+
+  /** Size of the entries that wait for other members. At least two may wait. */
+  private static final long WAITING_BYTES_MAX = 64L * MIB;
+
+  private final Flags flags;
+  private final FlagValue cluster;
+
+  private QuorumOptions(Flags flags, FlagValue cluster) {
+    this.flags = flags;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Reads the flags.
+   *
+   * @return null if there is no --initial-cluster, and the data directory isn't a member's
+   * @throws UsageException if flags contradict each other, or need --initial-cluster
+   */
+  static @Nullable QuorumConfig read(
+      Flags flags, Endpoint endpoint, Addresses addresses, Limits limits, Timing timing)
+      throws UsageException {
+    FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
+    boolean known =
+        endpoint instanceof Endpoint.Sqlite sqlite && MemberFolder.hasMember(folder(sqlite));
+    if (cluster.isEmpty() && !known) {
+      checkAlone(flags, endpoint);
+      return null;
+    }
+    return new QuorumOptions(flags, cluster).config(endpoint, addresses, limits, timing);
+  }
+
+  /**
+   * Reads the flags of a member that is restored from a snapshot into a new quorum.
+   *
+   * @return null if there is no --initial-cluster
+   * @throws UsageException if flags contradict each other, or need --initial-cluster
+   */
+  public static @Nullable SeededMember seeded(Flags flags, Endpoint endpoint)
+      throws UsageException {
+    FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
+    if (cluster.isEmpty()) {
+      checkAlone(flags, endpoint);
+      return null;
+    }
+    if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
+      throw notPeers(flags, Flag.INITIAL_CLUSTER);
+    }
+    QuorumOptions options = new QuorumOptions(flags, cluster);
+    List<Member> members = options.members();
+    Member self = options.self(members);
+    options.checkAdvertised(self);
+    return new SeededMember(sqlite.file(), folder(sqlite), self.id(), members);
+  }
+
+  /**
+   * People start a single etcd with flags of members too. They have no effect then, except that a
+   * server that is to join others must not begin a store of its own.
+   */
+  private static void checkAlone(Flags flags, Endpoint endpoint) throws UsageException {
+    FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
+    boolean hasData = endpoint instanceof Endpoint.Sqlite(Path file) && Files.exists(file);
+    if (state.word().equals("existing") && !hasData) {
+      throw endpoint instanceof Endpoint.Sqlite
+          ? state.error(" needs --initial-cluster: it is for members of a quorum")
+          : notPeers(flags, Flag.INITIAL_CLUSTER_STATE);
+    }
+    for (Flag flag : Flag.values()) {
+      FlagValue given = flags.given(flag);
+      // Member lists of a single server show it.
+      boolean listed =
+          flag == Flag.INITIAL_ADVERTISE_PEER_URLS && endpoint instanceof Endpoint.Sqlite;
+      if (given != null
+          && flag.support == Flag.Support.QUORUM
+          && !listed
+          && !flags.changesNothing(flag)) {
+        flags.hasNoEffect(given);
+      }
+    }
+    if (endpoint instanceof Endpoint.Sqlite sqlite && Files.exists(folder(sqlite))) {
+      throw new UsageException(
+          folder(sqlite)
+              + (MemberFolder.hasMember(folder(sqlite))
+                  ? " belongs to a member of a quorum: delete its data directory, or name another"
+                  : " is where a member of a quorum keeps its log, but it names no member. Move it"
+                      + " away, or name another data directory"));
+    }
+  }
+
+  private static UsageException notPeers(Flags flags, Flag given) {
+    return flags.contradiction(
+        given,
+        Flag.ENDPOINT,
+        " cannot be used together: members of a quorum keep their data in files");
+  }
+
+  private static Path folder(Endpoint.Sqlite sqlite) {
+    return directory(sqlite).resolve(QuorumConfig.FOLDER);
+  }
+
+  private static Path directory(Endpoint.Sqlite sqlite) {
+    Path file = sqlite.file().toAbsolutePath();
+    Path parent = file.getParent();
+    return parent == null ? file : parent;
+  }
+
+  private QuorumConfig config(Endpoint endpoint, Addresses addresses, Limits limits, Timing timing)
+      throws UsageException {
+    if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
+      throw notPeers(flags, Flag.INITIAL_CLUSTER);
+    }
+    if (flags.get(Flag.UNSAFE_NO_FSYNC).bool()) {
+      throw flags.contradiction(
+          Flag.UNSAFE_NO_FSYNC,
+          Flag.INITIAL_CLUSTER,
+          " cannot be used together: members of a quorum always wait for the disk");
+    }
+    Start start = start();
+    List<PeerUrl> listen = listen(addresses);
+    List<Member> members =
+        MemberFolder.hasMember(folder(sqlite)) ? laterMembers(listen) : firstMembers(start, listen);
+    Member self = self(members);
+    return new QuorumConfig(
+        self.name(),
+        members,
+        start,
+        listen,
+        folder(sqlite),
+        new RaftConfig.Timing(
+            timing.heartbeatInterval(), timing.electionTimeout(), timing.requestTimeout()),
+        raftLimits(limits),
+        flags.get(Flag.STRICT_RECONFIG_CHECK).bool(),
+        flags.get(Flag.MAX_LEARNERS).count(),
+        PeerTlsOptions.read(flags, listen, self.peerUrls(), directory(sqlite)));
+  }
+
+  /** The members at the first start, when the flags must agree. */
+  private List<Member> firstMembers(Start start, List<PeerUrl> listen) throws UsageException {
+    List<Member> members = start == Start.JOIN ? addedMembers() : members();
+    Member self = self(members);
+    if (start == Start.NEW) {
+      checkAdvertised(self);
+    }
+    checkSchemes(self, listen);
+    return members;
+  }
+
+  /**
+   * The members at a later start, when the data directory has the true ones. Without flags that
+   * agree, this member stands alone in the list.
+   */
+  private List<Member> laterMembers(List<PeerUrl> listen) throws UsageException {
+    try {
+      if (!cluster.isEmpty()) {
+        return firstMembers(Start.NEW, listen);
+      }
+    } catch (UsageException e) {
+      flags.note("this flag is ignored, because the member has data: " + e.getMessage(), cluster);
+    }
+    // No member has the id 0.
+    return List.of(new Member(0, flags.get(Flag.NAME).text(), listen));
+  }
+
+  private Start start() throws UsageException {
+    boolean joins = flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("existing");
+    if (flags.get(Flag.FORCE_NEW_CLUSTER).bool()) {
+      return Start.FORCE_NEW;
+    }
+    return joins ? Start.JOIN : Start.NEW;
+  }
+
+  /**
+   * The members in the order of their ids. A member that is listed several times has several URLs.
+   */
+  private List<Member> members() throws UsageException {
+    Map<String, List<PeerUrl>> urls = new TreeMap<>();
+    for (String member : cluster.names()) {
+      int equals = member.indexOf('=');
+      if (equals < 1) {
+        throw cluster.malformed();
+      }
+      urls.computeIfAbsent(member.substring(0, equals), name -> new ArrayList<>())
+          .add(url(cluster, member.substring(equals + 1)));
+    }
+    return members(urls);
+  }
+
+  /** The members as {@code etcdctl member add} prints them. */
+  private List<Member> addedMembers() throws UsageException {
+    String name = flags.get(Flag.NAME).text();
+    FlagValue advertised = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
+    Map<String, List<PeerUrl>> urls =
+        AddedMembers.urls(cluster.text(), name, advertised == null ? "" : advertised.text());
+    // The strict reading says what is wrong.
+    boolean strict = !urls.containsKey(name) && !urls.containsKey("");
+    return strict ? members() : members(urls);
+  }
+
+  private List<Member> members(Map<String, List<PeerUrl>> urls) throws UsageException {
+    String token = flags.get(Flag.INITIAL_CLUSTER_TOKEN).text();
+    List<Member> members = new ArrayList<>();
+    urls.forEach((name, own) -> {
+      own.sort(Comparator.comparing(PeerUrl::toString));
+      long id = MemberIds.first(own.stream().map(PeerUrl::toString).toList(), token);
+      members.add(new Member(id, name, own));
+    });
+    checkDuplicates(members);
+    members.sort((one, other) -> Long.compareUnsigned(one.id(), other.id()));
+    return members;
+  }
+
+  private void checkDuplicates(List<Member> members) throws UsageException {
+    Set<String> addresses = new HashSet<>();
+    for (Member member : members) {
+      for (PeerUrl url : member.peerUrls()) {
+        if (!addresses.add(url.toString())) {
+          throw cluster.error(": initial cluster " + text(members) + " has duplicate url");
+        }
+      }
+    }
+  }
+
+  private static String text(List<Member> members) {
+    return members.stream()
+        .flatMap(member -> member.peerUrls().stream().map(url -> member.name() + "=" + url))
+        .sorted()
+        .collect(Collectors.joining(","));
+  }
+
+  private Member self(List<Member> members) throws UsageException {
+    FlagValue name = flags.get(Flag.NAME);
+    for (Member member : members) {
+      if (member.name().equals(name.text())) {
+        return member;
+      }
+    }
+    throw name.error(
+        ": couldn't find local name \"%s\" in the initial cluster configuration (%s)"
+            .formatted(name.text(), cluster.label()));
+  }
+
+  private void checkAdvertised(Member self) throws UsageException {
+    FlagValue given = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
+    if (given == null || given.isEmpty()) {
+      return;
+    }
+    List<PeerUrl> advertised = new ArrayList<>();
+    for (String part : given.text().split(",", -1)) {
+      advertised.add(url(given, part));
+    }
+    for (PeerUrl url : self.peerUrls()) {
+      if (advertised.stream().noneMatch(url::isSamePlace)) {
+        throw cluster.error(
+            " has %s=%s but missing from %s=%s"
+                .formatted(self.name(), url, given.label(), given.text()));
+      }
+    }
+    for (PeerUrl url : advertised) {
+      if (self.peerUrls().stream().noneMatch(url::isSamePlace)) {
+        throw given.error(
+            " has %s but missing from %s=%s".formatted(url, cluster.label(), text(List.of(self))));
+      }
+    }
+  }
+
+  private List<PeerUrl> listen(Addresses addresses) throws UsageException {
+    FlagValue given = flags.get(Flag.LISTEN_PEER_URLS);
+    List<PeerUrl> listen;
+    try {
+      listen = given.names().stream().map(PeerUrl::parse).distinct().toList();
+    } catch (IllegalArgumentException e) {
+      throw given.malformed();
+    }
+    if (listen.isEmpty()) {
+      throw given.malformed();
+    }
+    for (PeerUrl url : listen) {
+      for (URI client : addresses.listen()) {
+        if (url.port() > 0 && new HostPort(url.host(), url.port()).equals(HostPort.find(client))) {
+          throw flags.contradiction(
+              Flag.LISTEN_PEER_URLS,
+              Flag.LISTEN_CLIENT_URLS,
+              " must differ: both have " + url.address());
+        }
+      }
+    }
+    return listen;
+  }
+
+  /** Refuses a member that nobody could dial, with TLS or without. */
+  private void checkSchemes(Member self, List<PeerUrl> listen) throws UsageException {
+    for (PeerUrl dialled : self.peerUrls()) {
+      if (listen.stream().anyMatch(url -> url.secure() == dialled.secure())) {
+        return;
+      }
+    }
+    throw cluster.error(
+        " has %s=%s but %s has %s: use TLS for both or for neither"
+            .formatted(
+                self.name(),
+                self.peerUrls().getFirst(),
+                flags.get(Flag.LISTEN_PEER_URLS).label(),
+                listen.getFirst()));
+  }
+
+  private static PeerUrl url(FlagValue given, String text) throws UsageException {
+    try {
+      PeerUrl url = PeerUrl.parse(text);
+      if (url.port() != 0) {
+        return url;
+      }
+    } catch (IllegalArgumentException e) {
+      throw given.error(": " + e.getMessage());
+    }
+    throw given.malformed();
+  }
+
+  private RaftConfig.Limits raftLimits(Limits limits) throws UsageException {
+    if (limits.requestBytesMax() > REQUEST_BYTES_MAX) {
+      throw flags
+          .get(Flag.MAX_REQUEST_BYTES)
+          .error(" must be at most " + REQUEST_BYTES_MAX + " with " + cluster.label());
+    }
+    int entry = ENTRY_BYTES_BASE + REQUESTS_PER_ENTRY * limits.requestBytesMax();
+    int count = flags.get(Flag.SNAPSHOT_COUNT).count();
+    return new RaftConfig.Limits(
+        entry,
+        RaftConfig.Limits.DEFAULT.waitingMax(),
+        Math.max(WAITING_BYTES_MAX, 2L * entry),
+        count == 0 ? RaftConfig.Limits.DEFAULT.snapshotEntries() : count,
+        flags.get(Flag.SNAPSHOT_CATCHUP_ENTRIES).count(),
+        RaftConfig.Limits.DEFAULT.segmentBytes());
+  }
+}

@@ -1,0 +1,202 @@
+package dev.rowan.server.config;
+
+import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.tls.CipherSuites;
+import dev.rowan.net.tls.TlsConfig;
+import dev.rowan.server.config.ServerConfig.Addresses;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a {@link TlsConfig} of the TLS flags. Refuses flags that contradict each other. */
+final class TlsOptions {
+  /** TLS versions by etcd's names. {@link #PROTOCOLS} has Java's names in the same order. */
+  private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
+
+  private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
+
+  private static final List<String> WILDCARDS = List.of("0.0.0.0", "::");
+
+  private final Flags flags;
+  private final Addresses addresses;
+
+  private TlsOptions(Flags flags, Addresses addresses) {
+    this.flags = flags;
+    this.addresses = addresses;
+  }
+
+  /**
+   * Reads the flags.
+   *
+   * @param certificates directory for a self-signed certificate
+   * @return null if no URL uses TLS
+   */
+  static @Nullable TlsConfig read(Flags flags, Addresses addresses, Path certificates)
+      throws UsageException {
+    return new TlsOptions(flags, addresses).config(certificates);
+  }
+
+  private @Nullable TlsConfig config(Path certificates) throws UsageException {
+    List<String> protocols = protocols(flags);
+    List<String> suites = suites(flags, protocols);
+    int years = flags.get(Flag.SELF_SIGNED_CERT_VALIDITY).count();
+    boolean given = flags.has(Flag.CERT_FILE);
+    checkPair(flags, Flag.CERT_FILE, Flag.KEY_FILE);
+    boolean made = flags.get(Flag.AUTO_TLS).bool();
+    if (given && made) {
+      flags.note("this flag has no effect: a certificate file is set", flags.get(Flag.AUTO_TLS));
+    }
+    TlsConfig.Clients clients = clients();
+    notePlainUrls();
+    URI secure = secure().findFirst().orElse(null);
+    if (secure == null) {
+      return null;
+    }
+    if (!given && !made) {
+      throw new UsageException(
+          "TLS key/cert (--cert-file, --key-file) must be provided for "
+              + secure
+              + ", or --auto-tls");
+    }
+    return given
+        ? new TlsConfig(
+            flags.get(Flag.CERT_FILE).path(),
+            flags.get(Flag.KEY_FILE).path(),
+            null,
+            clients,
+            protocols,
+            suites)
+        : new TlsConfig(
+            certificates.resolve("cert.pem"),
+            certificates.resolve("key.pem"),
+            new TlsConfig.SelfSigned(years, hosts(listened().map(TlsOptions::host))),
+            clients,
+            protocols,
+            suites);
+  }
+
+  static void checkPair(Flags flags, Flag certificate, Flag key) throws UsageException {
+    if (flags.has(certificate) != flags.has(key)) {
+      Flag alone = flags.has(certificate) ? certificate : key;
+      Flag missing = flags.has(certificate) ? key : certificate;
+      throw flags.get(alone).error(" needs " + missing.dashed() + " too");
+    }
+  }
+
+  private TlsConfig.Clients clients() throws UsageException {
+    boolean required = flags.get(Flag.CLIENT_CERT_AUTH).bool() || flags.has(Flag.TRUSTED_CA_FILE);
+    for (Flag flag : List.of(Flag.CLIENT_CRL_FILE, Flag.CLIENT_CERT_ALLOWED_HOSTNAME)) {
+      if (flags.has(flag) && !required) {
+        flags.note(
+            "this flag has no effect without --client-cert-auth or --trusted-ca-file",
+            flags.get(flag));
+      }
+    }
+    return new TlsConfig.Clients(
+        required,
+        flags.get(Flag.TRUSTED_CA_FILE).pathOrNull(),
+        flags.get(Flag.CLIENT_CRL_FILE).pathOrNull(),
+        flags.get(Flag.CLIENT_CERT_ALLOWED_HOSTNAME).names());
+  }
+
+  /** As in etcd, warns of TLS flags if some URLs don't use TLS. */
+  private void notePlainUrls() throws UsageException {
+    for (Flag flag : List.of(Flag.CERT_FILE, Flag.CLIENT_CERT_AUTH)) {
+      boolean asked = flag == Flag.CLIENT_CERT_AUTH ? flags.get(flag).bool() : flags.has(flag);
+      List<URI> plain = listened().filter(url -> !isSecure(url)).toList();
+      if (asked && !plain.isEmpty()) {
+        flags.note(
+            "this flag has no effect for " + plain.getFirst() + ": TLS needs https:// or unixs://",
+            flags.get(flag));
+      }
+    }
+  }
+
+  /** TLS versions by Java's names, for clients and between members. */
+  static List<String> protocols(Flags flags) throws UsageException {
+    int min = version(flags, Flag.TLS_MIN_VERSION, 0);
+    int max = version(flags, Flag.TLS_MAX_VERSION, VERSIONS.size() - 1);
+    if (min > max) {
+      FlagValue highest = flags.get(Flag.TLS_MAX_VERSION);
+      throw flags.get(Flag.TLS_MIN_VERSION).error(" must not be above " + highest.label());
+    }
+    return PROTOCOLS.subList(min, max + 1);
+  }
+
+  /** The index of a version. If the value is empty, the fallback, as in etcd. */
+  private static int version(Flags flags, Flag flag, int fallback) throws UsageException {
+    FlagValue value = flags.get(flag);
+    int version = value.isEmpty() ? fallback : VERSIONS.indexOf(value.text());
+    if (version < 0) {
+      throw value.malformed();
+    }
+    return version;
+  }
+
+  /** Cipher suites by Java's names. Empty for Java's defaults. */
+  static List<String> suites(Flags flags, List<String> protocols) throws UsageException {
+    List<String> names = flags.get(Flag.CIPHER_SUITES).names();
+    if (names.isEmpty()) {
+      return names;
+    }
+    FlagValue value = flags.get(Flag.CIPHER_SUITES);
+    if (!protocols.contains(PROTOCOLS.getFirst())) {
+      throw value.error(" is for TLS 1.2, but --tls-min-version is TLS1.3: remove one of them");
+    }
+    CipherSuites.Choice choice;
+    try {
+      choice = CipherSuites.choose(names);
+    } catch (IllegalArgumentException e) {
+      throw value.error(
+          ": \""
+              + e.getMessage()
+              + "\" is not the Go name of a cipher suite, such as"
+              + " TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+    }
+    if (choice.notOffered().containsAll(names)) {
+      throw value.error(
+          ": Java supports none of these cipher suites; name others, or remove the flag");
+    }
+    for (String suite : choice.notOffered()) {
+      flags.note("Java does not support the cipher suite " + suite, value);
+    }
+    return choice.used();
+  }
+
+  /** Hosts for a self-signed certificate. A wildcard address adds localhost. */
+  static List<String> hosts(Stream<String> named) {
+    List<String> hosts = new ArrayList<>();
+    named
+        .filter(host -> !host.isEmpty())
+        .map(host -> host.replace("[", "").replace("]", ""))
+        .filter(host -> !hosts.contains(host))
+        .forEach(hosts::add);
+    if (hosts.isEmpty() || hosts.stream().anyMatch(WILDCARDS::contains)) {
+      Stream.of("localhost", "127.0.0.1").filter(host -> !hosts.contains(host)).forEach(hosts::add);
+    }
+    return hosts;
+  }
+
+  /** Empty for the path of a unix socket. */
+  private static String host(URI url) {
+    HostPort address = HostPort.find(url);
+    return address == null ? "" : address.host();
+  }
+
+  private Stream<URI> listened() {
+    return Stream.of(addresses.listen(), addresses.http(), addresses.metrics())
+        .flatMap(Collection::stream);
+  }
+
+  private Stream<URI> secure() {
+    return listened().filter(TlsOptions::isSecure);
+  }
+
+  private static boolean isSecure(URI url) {
+    return url.getScheme().equals("https") || url.getScheme().equals("unixs");
+  }
+}

@@ -1,5 +1,0 @@
-/** etcd's snapshot file: sending, exporting and restoring it. */
-@NullMarked
-package dev.rowan.snapshot;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,131 @@
+package dev.rowan.store.apply;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.mvccpb.KeyValue;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the rows of one answer in pieces, and counts their memory. An answer for which there is no
+ * memory is refused, so that it cannot end the process. Close it once the answer is sent: from then
+ * on it counts as its connection's memory. For one thread.
+ */
+public final class AnswerRows implements AutoCloseable {
+  /** Rows of a piece: about as many as a page that clients ask for. */
+  static final int PIECE_ROWS = 1_000;
+
+  /** Bytes of a piece. A larger one is read again in smaller pieces. */
+  public static final long PIECE_BYTES = 16L << 20;
+
+  /** Rows that are read whatever their size: 12 MiB if all values have the greatest size. */
+  private static final int PIECE_ROWS_MIN = 8;
+
+  /**
+   * gRPC's largest message, or half of the heap if that is less. With more, {@link
+   * dev.rowan.net.grpc.ConnectionMemory} would cut the connection.
+   */
+  public static final long BYTES_MAX =
+      Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 2);
+
+  /** An answer below this part of the limit is made even while large ones take all memory. */
+  private static final int SMALL_PART = 64;
+
+  /** Bytes of all answers of this process that are being made. */
+  private static final AtomicLong HELD = new AtomicLong();
+
+  private final ValueCache values;
+  private final Runnable progress;
+  private final long bytesMax;
+  private long bytes;
+
+  /** Refuses an answer for which there is no memory. */
+  public static final class NoMemory extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final boolean temporary;
+
+    private NoMemory(Status status, boolean temporary) {
+      super(status);
+      this.temporary = temporary;
+    }
+
+    /** Whether the answer will fit once the other answers are sent. */
+    public boolean temporary() {
+      return temporary;
+    }
+  }
+
+  public AnswerRows(ValueCache values, Runnable progress) {
+    this(values, progress, BYTES_MAX);
+  }
+
+  /**
+   * Reads rows for an answer.
+   *
+   * @param progress runs after each piece, so that a long answer does not time out
+   */
+  public AnswerRows(ValueCache values, Runnable progress, long bytesMax) {
+    this.values = values;
+    this.progress = progress;
+    this.bytesMax = bytesMax;
+  }
+
+  /** The rows with these ids, null for each one that is gone. */
+  public @Nullable KeyValue[] read(long[] ids) throws LogException {
+    @Nullable KeyValue[] found = new KeyValue[ids.length];
+    read(ids, found);
+    return found;
+  }
+
+  /** Fills the gaps in {@code found}, which has one place for each id. */
+  void read(long[] ids, @Nullable KeyValue[] found) throws LogException {
+    int pieceRows = PIECE_ROWS;
+    int from = 0;
+    while (from < ids.length) {
+      int to = Math.min(from + pieceRows, ids.length);
+      @Nullable KeyValue[] rows = Arrays.copyOfRange(found, from, to);
+      long pieceBytes = rows.length <= PIECE_ROWS_MIN ? Long.MAX_VALUE : PIECE_BYTES;
+      if (!values.read(Arrays.copyOfRange(ids, from, to), rows, pieceBytes)) {
+        pieceRows = PIECE_ROWS_MIN;
+        continue;
+      }
+      System.arraycopy(rows, 0, found, from, rows.length);
+      from = to;
+      long more = ValueCache.heapBytes(rows);
+      count(more);
+      progress.run();
+      if (more < PIECE_BYTES / 4) {
+        pieceRows = Math.min(PIECE_ROWS, 2 * pieceRows);
+      }
+    }
+  }
+
+  /** Refuses an answer that is too large, in the words of etcd's gRPC library. */
+  private void count(long more) {
+    bytes += more;
+    long held = HELD.addAndGet(more);
+    if (bytes > bytesMax) {
+      String text =
+          "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")";
+      throw new NoMemory(Status.RESOURCE_EXHAUSTED.withDescription(text), false);
+    }
+    if (held > bytesMax && bytes > bytesMax / SMALL_PART) {
+      throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
+    }
+  }
+
+  /** Memory of the rows that were read. */
+  long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public void close() {
+    HELD.addAndGet(-bytes);
+    bytes = 0;
+  }
+}

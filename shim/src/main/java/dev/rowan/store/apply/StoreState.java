@@ -1,0 +1,188 @@
+package dev.rowan.store.apply;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.alarm.AlarmStore;
+import dev.rowan.store.alarm.DowngradeJob;
+import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.cluster.Origin;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.lease.Lessor;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an instance holds in memory of its log: the key index, recent values, leases and the other
+ * meta state, and the head that they are at. The sequencer's thread changes it. Any thread may read
+ * the head, the index's published view, and what each part says is committed.
+ */
+public final class StoreState {
+  /** The meta bucket of the term. */
+  public static final String TERM_BUCKET = Applier.TERM_BUCKET;
+
+  private final KeyIndex index;
+  private final ValueCache values;
+  private final MetaState meta;
+  private final long newestTerm;
+  private final @Nullable Origin origin;
+  private volatile Head head;
+
+  private StoreState(ValueCache values, Loader loaded, Head head) {
+    this.index = loaded.index;
+    this.values = values;
+    this.meta = loaded.meta;
+    this.newestTerm = loaded.newestTerm;
+    this.origin = loaded.origin;
+    this.head = head;
+  }
+
+  /**
+   * Reads the log. Each lease gets its whole time to live from now (L-8).
+   *
+   * @param auth empty; the log's users and roles are loaded into it
+   * @param leaseGrace added to every lease's time: its holder could not renew it while no instance
+   *     was serving
+   */
+  public static StoreState load(
+      RevisionLog log,
+      ValueCache values,
+      AuthStore auth,
+      LongSupplier nanoTime,
+      Duration leaseGrace)
+      throws LogException {
+    KeyIndex index = new KeyIndex();
+    MetaState meta =
+        new MetaState(new Lessor(nanoTime), auth, new AlarmStore(), new DowngradeJob());
+    Loader loader = new Loader(index, meta, leaseGrace);
+    Head head = log.load(loader);
+    index.publish(head.revision(), head.compactRevision(), head.position());
+    attach(index.view(), meta.leases());
+    meta.commit();
+    return new StoreState(values, loader, head);
+  }
+
+  /** Attaches the live keys to their leases. */
+  public static void attach(KeyIndexView view, Lessor leases) {
+    KeyRange all = KeyRange.all();
+    view.forEachLive(
+        all.from(),
+        all.to(),
+        (entry, id) -> {
+          if (entry.leaseId() != 0) {
+            leases.attach(entry.leaseId(), ByteString.copyFrom(entry.key()));
+          }
+          return true;
+        });
+  }
+
+  public KeyIndex index() {
+    return index;
+  }
+
+  /** The values of keys; those that aren't in memory are read from the log. */
+  public ValueCache values() {
+    return values;
+  }
+
+  public MetaState meta() {
+    return meta;
+  }
+
+  /** The head that the index is at, or is just being published at. */
+  public Head head() {
+    return head;
+  }
+
+  /** The term of the instance that started last; 1 in a fresh store. */
+  public long newestTerm() {
+    return newestTerm;
+  }
+
+  /** What the store was imported from; null if it began empty or Rowan doesn't know it. */
+  public @Nullable Origin origin() {
+    return origin;
+  }
+
+  /** Begins a batch on top of what is published. */
+  public PendingBatch newBatch() {
+    return new PendingBatch(index, meta, values, head);
+  }
+
+  /** Takes back what a pending batch changed. */
+  public void rollback() {
+    index.discard();
+    meta.rollback();
+  }
+
+  /** Publishes the index, and with it all changes so far, at a head. */
+  public void publish(Head newest) {
+    head = newest;
+    index.publish(newest.revision(), newest.compactRevision(), newest.position());
+  }
+
+  /** Takes over an index that was loaded next to this one. */
+  public void replaceBy(KeyIndex loaded, Head newest) {
+    index.replaceBy(loaded);
+    head = newest;
+  }
+
+  /** Forgets pruned keys that have no revision left. */
+  public void forget(byte[][] keys, long compactRevision) {
+    for (byte[] key : keys) {
+      index.forget(key, compactRevision);
+    }
+    publish(head);
+  }
+
+  /** Leases that have not ended; for metrics. */
+  public int leases() {
+    return meta.leases().size();
+  }
+
+  /** The alarms; for reading what is durable. */
+  public AlarmStore alarms() {
+    return meta.alarms();
+  }
+
+  /** The downgrade; for reading what is durable. */
+  public DowngradeJob downgrade() {
+    return meta.downgrade();
+  }
+
+  private static final class Loader implements RevisionLog.LoadVisitor {
+    private final KeyIndex index;
+    private final MetaState meta;
+    private final Duration leaseGrace;
+    private long newestTerm = 1;
+    private @Nullable Origin origin;
+
+    Loader(KeyIndex index, MetaState meta, Duration leaseGrace) {
+      this.index = index;
+      this.meta = meta;
+      this.leaseGrace = leaseGrace;
+    }
+
+    @Override
+    public void meta(MetaRow row) {
+      ByteString blob = row.blob();
+      if (blob != null && row.bucket().equals(Applier.TERM_BUCKET)) {
+        newestTerm = Long.parseLong(blob.toStringUtf8());
+      } else if (blob != null && row.bucket().equals(Origin.BUCKET)) {
+        origin = Origin.decode(blob);
+      } else {
+        meta.load(row, leaseGrace);
+      }
+    }
+
+    @Override
+    public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
+      index.load(key, id, createRevision, version, leaseId);
+    }
+  }
+}

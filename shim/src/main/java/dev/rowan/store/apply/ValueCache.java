@@ -1,0 +1,162 @@
+package dev.rowan.store.apply;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.mvccpb.KeyValue;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values of rows: two caches in front of the log. One holds the newest row of each key. When a
+ * key changes, its old row leaves that cache, since only watchers and reads of older revisions ask
+ * for it. The other cache holds the rows that were written last and the rows that they replaced.
+ * Any thread.
+ */
+public final class ValueCache {
+  /**
+   * Bytes of values in memory: enough for the working set of a cluster of some hundred nodes. A
+   * value that isn't there costs a read of some microseconds.
+   */
+  private static final long BYTES_MAX = 128L << 20;
+
+  /**
+   * Bytes that a cached row takes in addition to its key and value: message, byte strings, cache
+   * node.
+   */
+  private static final int ENTRY_BYTES = 192;
+
+  /** G1 gives whole regions to an array of more than half a region. jvm.options sets their size. */
+  private static final int REGION_BYTES = 1 << 20;
+
+  /** The part of the cache that is for recent rows: one in so many bytes. */
+  private static final int RECENT_SHARE = 4;
+
+  private final RevisionLog log;
+  private final Cache<Long, KeyValue> newest;
+  private final RecentValues recent;
+
+  /** Caches up to {@value #BYTES_MAX} bytes, or a quarter of the heap if that is less. */
+  public ValueCache(RevisionLog log) {
+    this(log, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / 4));
+  }
+
+  public ValueCache(RevisionLog log, long cacheBytes) {
+    this.log = log;
+    long recentBytes = cacheBytes / RECENT_SHARE;
+    this.recent = new RecentValues(recentBytes, ValueCache::weight);
+    this.newest =
+        Caffeine.newBuilder()
+            .maximumWeight(cacheBytes - recentBytes)
+            .weigher((Long id, KeyValue kv) -> weight(kv))
+            // Eviction takes microseconds; another thread for it would cost more.
+            .executor(Runnable::run)
+            .recordStats()
+            .build();
+  }
+
+  private static int weight(KeyValue kv) {
+    int value = kv.getValue().size();
+    if (value > REGION_BYTES / 2) {
+      value = Math.ceilDiv(value + ENTRY_BYTES, REGION_BYTES) * REGION_BYTES;
+    }
+    return ENTRY_BYTES + kv.getKey().size() + value;
+  }
+
+  /** The memory that rows take. */
+  public static long heapBytes(@Nullable KeyValue[] rows) {
+    long bytes = 0;
+    for (@Nullable KeyValue row : rows) {
+      bytes += row == null ? 0 : weight(row);
+    }
+    return bytes;
+  }
+
+  /** Adds the row of a change that is about to be published. */
+  public void add(Change change) {
+    if (change.previousId() != 0) {
+      supersede(change.previousId());
+    }
+    if (!change.deletion()) {
+      recent.put(change.id(), change.kv());
+      newest.put(change.id(), change.kv());
+    }
+  }
+
+  private void supersede(long id) {
+    KeyValue row = newest.policy().getIfPresentQuietly(id);
+    if (row != null) {
+      recent.put(id, row);
+      newest.invalidate(id);
+    }
+  }
+
+  /** The row if it is in memory. */
+  public @Nullable KeyValue cached(long id) {
+    KeyValue row = newest.getIfPresent(id);
+    return row == null ? recent.get(id) : row;
+  }
+
+  /**
+   * Fills the gaps in {@code found} by one query.
+   *
+   * @param found one place for each id. A place stays null if the log no longer has the row
+   * @return false if the missing values have more than {@code bytesMax} bytes; their gaps stay
+   */
+  public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax) throws LogException {
+    int[] places = new int[ids.length];
+    long[] missing = new long[ids.length];
+    int n = 0;
+    for (int i = 0; i < ids.length; i++) {
+      if (found[i] == null && (found[i] = cached(ids[i])) == null) {
+        places[n] = i;
+        missing[n++] = ids[i];
+      }
+    }
+    if (n == 0) {
+      return true;
+    }
+    List<@Nullable LogRow> rows = log.rows(Arrays.copyOf(missing, n), bytesMax);
+    if (rows == null) {
+      return false;
+    }
+    int next = 0;
+    for (@Nullable LogRow row : rows) {
+      int place = places[next++];
+      if (row != null) {
+        KeyValue kv = Change.keyValue(row);
+        found[place] = kv;
+        newest.put(ids[place], kv);
+      }
+    }
+    return true;
+  }
+
+  /** The rows with these ids that are in memory, null for each that is not. */
+  public @Nullable KeyValue[] cached(long[] ids) {
+    @Nullable KeyValue[] found = new KeyValue[ids.length];
+    for (int i = 0; i < ids.length; i++) {
+      found[i] = cached(ids[i]);
+    }
+    return found;
+  }
+
+  /** Rows that were found in memory so far. */
+  public long hits() {
+    return newest.stats().hitCount() + recent.hits();
+  }
+
+  /** Rows that were asked for and not in memory. */
+  public long misses() {
+    return recent.misses();
+  }
+
+  /** Bytes of the cached rows. A row that is in both caches counts twice. */
+  public long bytes() {
+    long bytes = newest.policy().eviction().orElseThrow().weightedSize().orElse(0);
+    return bytes + recent.bytes();
+  }
+}

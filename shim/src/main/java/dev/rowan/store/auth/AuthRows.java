@@ -1,0 +1,88 @@
+package dev.rowan.store.auth;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.authpb.Role;
+import dev.rowan.proto.authpb.User;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How users, roles and settings are stored: as meta rows in buckets with etcd's names and contents.
+ * Digests of simple tokens are in a bucket of Rowan's own.
+ */
+public final class AuthRows {
+  static final String USERS = "authUsers";
+  static final String ROLES = "authRoles";
+
+  /** The bucket of the rows {@link #ENABLED} and {@link #REVISION}. */
+  static final String AUTH = "auth";
+
+  static final ByteString ENABLED = ByteString.copyFromUtf8("authEnabled");
+  static final ByteString REVISION = ByteString.copyFromUtf8("authRevision");
+
+  /** The bucket of tokens: digests with the names of their users. */
+  static final String TOKENS = "authTokens";
+
+  private static final ByteString YES = ByteString.copyFrom(new byte[] {1});
+  private static final ByteString NO = ByteString.copyFrom(new byte[] {0});
+
+  private AuthRows() {}
+
+  /** Receives the meta rows to write. */
+  @FunctionalInterface
+  public interface Sink {
+    /** Sets a row, or removes it if the blob is null. */
+    void set(String bucket, ByteString id, @Nullable ByteString blob);
+  }
+
+  static boolean isAuthRow(MetaRow row) {
+    return switch (row.bucket()) {
+      case USERS, ROLES, AUTH, TOKENS -> true;
+      default -> false;
+    };
+  }
+
+  static ByteString enabled(boolean enabled) {
+    return enabled ? YES : NO;
+  }
+
+  static boolean enabled(ByteString blob) {
+    return blob.equals(YES);
+  }
+
+  static ByteString revision(long revision) {
+    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, revision));
+  }
+
+  static long revision(ByteString blob) {
+    return blob.asReadOnlyByteBuffer().getLong();
+  }
+
+  /**
+   * Decodes a user.
+   *
+   * @throws IllegalStateException if the content isn't a user: the store is damaged
+   */
+  static User user(ByteString blob) {
+    try {
+      return User.parseFrom(blob);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a user's row in the meta table is damaged", e);
+    }
+  }
+
+  /**
+   * Decodes a role.
+   *
+   * @throws IllegalStateException if the content isn't a role: the store is damaged
+   */
+  static Role role(ByteString blob) {
+    try {
+      return Role.parseFrom(blob);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a role's row in the meta table is damaged", e);
+    }
+  }
+}

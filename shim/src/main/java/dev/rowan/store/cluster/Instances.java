@@ -1,0 +1,133 @@
+package dev.rowan.store.cluster;
+
+import dev.rowan.dialects.InstanceRow;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The live instances that share a log, as of the last query of the database. Safe for any thread.
+ *
+ * <p>The instance that joined first is the leader. It does the work that one instance is enough
+ * for: it revokes expired leases, prunes and auto-compacts. For some seconds after an instance died
+ * or was paused, there may be two leaders or none. So this work is harmless if two instances do it,
+ * and the others do it somewhat later if the leader hasn't.
+ */
+public final class Instances {
+  /** Interval between an instance's heartbeats, which also query the other instances. */
+  public static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
+
+  private static final Logger log = LoggerFactory.getLogger(Instances.class);
+
+  private final RevisionLog revisionLog;
+  private final long id = new SecureRandom().nextLong();
+  private final long memberId;
+  private final String name;
+  private final Supplier<List<String>> clientUrls;
+  private volatile List<InstanceRow> living;
+
+  /** Number of the last announcement that began. Written under the lock. */
+  private volatile long begun;
+
+  /** Number of the last announcement that succeeded. Guarded by the lock. */
+  private long ended;
+
+  /** Whether this instance has left. Guarded by the lock. */
+  private boolean left;
+
+  private Instances(
+      RevisionLog revisionLog, long memberId, String name, Supplier<List<String>> clientUrls) {
+    this.revisionLog = revisionLog;
+    this.memberId = memberId;
+    this.name = name;
+    this.clientUrls = clientUrls;
+    this.living = List.of(self());
+  }
+
+  /**
+   * Joins the instances that share a log. Blocks on the database.
+   *
+   * @param clientUrls where clients reach this instance, read again for each announcement
+   */
+  public static Instances join(
+      RevisionLog revisionLog, long memberId, String name, Supplier<List<String>> clientUrls)
+      throws LogException {
+    var instances = new Instances(revisionLog, memberId, name, clientUrls);
+    List<InstanceRow> _ = instances.announce();
+    return instances;
+  }
+
+  private InstanceRow self() {
+    return new InstanceRow(id, memberId, name, clientUrls.get());
+  }
+
+  /**
+   * Records in the database that this instance is alive, and queries the others. Blocks on the
+   * database. Threads that call this during an announcement share the next one.
+   *
+   * @return the live instances at some time during the call
+   */
+  public List<InstanceRow> announce() throws LogException {
+    long before = begun;
+    synchronized (this) {
+      if (ended <= before && !left) {
+        begun++;
+        living = revisionLog.announce(self());
+        ended = begun;
+      }
+      return living;
+    }
+  }
+
+  /** Announces this instance, and ignores a failure. Blocks on the database. */
+  public void announceAgain() {
+    try {
+      List<InstanceRow> _ = announce();
+    } catch (LogException e) {
+      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot announce this instance");
+    }
+  }
+
+  /** The live instances in the order in which they joined. This one is always among them. */
+  public List<InstanceRow> living() {
+    return living;
+  }
+
+  /** Whether other instances can share the log. */
+  public boolean shared() {
+    return revisionLog.shared();
+  }
+
+  /** Whether no other instance is alive. */
+  public boolean alone() {
+    return living.size() == 1;
+  }
+
+  /** Whether this instance is the leader. */
+  public boolean leads() {
+    return living.getFirst().id() == id;
+  }
+
+  /** The member id of the leader. */
+  public long leaderId() {
+    return living.getFirst().memberId();
+  }
+
+  /**
+   * Removes this instance, so that the others don't wait for its heartbeat to expire. Ignores a
+   * failure. Blocks on the database.
+   */
+  public synchronized void leave() {
+    left = true;
+    try {
+      revisionLog.leave(self());
+    } catch (LogException e) {
+      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot remove this instance");
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.index.KeyIndex;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices what other instances append to a shared log, and lets the sequencer read it. The database
+ * notifies this class of appends, and it also asks for the head at intervals.
+ *
+ * <p>The interval is a twentieth of the time since a question last found an append without a
+ * notification. It is one second if the database sends notifications, or if nothing is written.
+ * Over MySQL, which sends none, a change that comes three seconds after the last one is found
+ * within 150 ms, and one that comes right away within 10 ms.
+ */
+public final class LogPoller implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(LogPoller.class);
+
+  private static final Duration PAUSE_MIN = Duration.ofMillis(10);
+
+  /** Longest time until another instance's append is noticed while the database answers. */
+  public static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+
+  /** The interval is the time since the last find divided by this. */
+  private static final int PAUSE_DIVISOR = 20;
+
+  private final RevisionLog revisionLog;
+  private final KeyIndex index;
+  private final Sequencer sequencer;
+  private final Consumer<Throwable> fatal;
+  private final Thread thread;
+  private long foundNanos = System.nanoTime();
+  private long toldNanos = System.nanoTime() - PAUSE_MAX.toNanos();
+  private volatile long told;
+  private final AtomicBoolean following = new AtomicBoolean();
+  private volatile boolean stopping;
+
+  /**
+   * Makes a poller that is not started yet.
+   *
+   * @param fatal ends the process after a defect, because watchers would get no events
+   */
+  public LogPoller(
+      RevisionLog revisionLog, KeyIndex index, Sequencer sequencer, Consumer<Throwable> fatal) {
+    this.revisionLog = revisionLog;
+    this.index = index;
+    this.sequencer = sequencer;
+    this.fatal = fatal;
+    this.thread = Thread.ofPlatform().name("rowan-poller").unstarted(this::run);
+  }
+
+  public void start() {
+    if (revisionLog.shared()) {
+      thread.start();
+    }
+  }
+
+  private void run() {
+    try {
+      while (!stopping) {
+        long position = revisionLog.awaitAppend(pause(System.nanoTime() - foundNanos));
+        if (position == RevisionLog.NOTHING_TOLD) {
+          ask();
+        } else {
+          sequencer.grace().heard();
+          toldNanos = System.nanoTime();
+          told = position;
+          follow();
+        }
+      }
+    } catch (InterruptedException e) {
+      // close() asks to stop.
+    } catch (RuntimeException | Error e) {
+      if (!stopping) {
+        fatal.accept(e);
+        throw e;
+      }
+    }
+  }
+
+  /** The interval until the next question. */
+  static Duration pause(long nanosSinceFound) {
+    long pause = nanosSinceFound / PAUSE_DIVISOR;
+    return Duration.ofNanos(Math.clamp(pause, PAUSE_MIN.toNanos(), PAUSE_MAX.toNanos()));
+  }
+
+  private void ask() {
+    try {
+      sequencer.grace().asked();
+      long position = positionToReach(sequencer.head(), revisionLog.head());
+      sequencer.grace().heard();
+      if (position > index.view().position()) {
+        // The index shows success, and the next question follows a failure.
+        var _ = sequencer.submit(new Command.Sync(position, true));
+        long now = System.nanoTime();
+        if (now - toldNanos > PAUSE_MAX.toNanos()) {
+          // While notifications come, there is no reason to ask more often.
+          foundNanos = now;
+        }
+      }
+    } catch (LogException e) {
+      log.atDebug().addKeyValue("error", e.getMessage()).log("the head cannot be read");
+    }
+  }
+
+  /**
+   * Starts one catch-up at a time. A notification that arrives meanwhile starts another one when it
+   * ends. Anybody may notify, so a position is only a hint.
+   */
+  private void follow() {
+    long position = told;
+    if (position <= index.view().position() || !following.compareAndSet(false, true)) {
+      return;
+    }
+    var _ =
+        sequencer
+            .submit(new Command.Sync(position, false))
+            .whenComplete((reached, refusal) -> {
+              following.set(false);
+              if (refusal == null && told != position) {
+                follow();
+              }
+            });
+  }
+
+  /**
+   * The position to read up to. This is the position of the log's head. If the log doesn't continue
+   * what was known, it is the greatest number, so that the sequencer finds the reason and stops.
+   *
+   * @param known read before the log's head was
+   */
+  static long positionToReach(Head known, Head log) {
+    boolean replaced = log.position() == known.position() && log.token() != known.token();
+    return log.position() < known.position() || replaced ? Long.MAX_VALUE : log.position();
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    thread.interrupt();
+  }
+}

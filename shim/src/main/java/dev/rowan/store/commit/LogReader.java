@@ -1,0 +1,123 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.dialects.ChangesPage;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.index.KeyEntry;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads what other instances appended to the log. Runs on the sequencer's thread, and may block.
+ */
+final class LogReader {
+  private static final Logger log = LoggerFactory.getLogger(LogReader.class);
+
+  /** Rows in one page of other instances' changes. */
+  static final int SYNC_ROWS_MAX = 10_000;
+
+  private final RevisionLog revisionLog;
+  private final StoreState state;
+  private final Publisher publisher;
+
+  /** Rows with a lease whose lease comes with a later page. */
+  private final List<LogRow> unattached = new ArrayList<>();
+
+  LogReader(RevisionLog revisionLog, StoreState state, Publisher publisher) {
+    this.revisionLog = revisionLog;
+    this.state = state;
+    this.publisher = publisher;
+  }
+
+  /**
+   * Reads and publishes what other instances appended, or the whole log if that is pruned.
+   *
+   * @param certain whether there must be something to read
+   */
+  void sync(boolean certain) throws LogException {
+    long before = state.head().position();
+    catchUp();
+    if (certain && state.head().position() == before) {
+      throw new LogException.Corrupt("a row that must be there is missing from the log", null);
+    }
+  }
+
+  private void catchUp() throws LogException {
+    try {
+      readOn(revisionLog.changesSince(state.head(), SYNC_ROWS_MAX));
+    } catch (LogException.Pruned e) {
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("missed pruned revisions; reloading the store");
+      Reload reload = new Reload();
+      Head read = revisionLog.load(reload);
+      ChangesPage.checkOrder(state.head(), read);
+      publisher.replace(reload, read);
+      state.meta().auth().setBehind(false);
+      unattached.clear();
+      log.atInfo().addKeyValue("revision", read.revision()).log("read the log anew");
+    }
+  }
+
+  /** Applies a page and reads the following ones. */
+  void readOn(RevisionLog.Changes first) throws LogException {
+    apply(first);
+    RevisionLog.Changes read = first;
+    while (read.more()) {
+      read = revisionLog.changesSince(state.head(), SYNC_ROWS_MAX);
+      apply(read);
+    }
+    attach();
+  }
+
+  private void apply(RevisionLog.Changes read) {
+    if (read.more()) {
+      // The last page has the permissions that changed among these rows.
+      state.meta().auth().setBehind(true);
+    }
+    read.meta().forEach(state.meta()::apply);
+    List<Change> changes = new ArrayList<>(read.rows().size());
+    for (LogRow row : read.rows()) {
+      changes.add(apply(row));
+      if (row.leaseId() != 0 && read.more()) {
+        unattached.add(row);
+      }
+    }
+    state.meta().commit();
+    if (!read.more()) {
+      state.meta().auth().setBehind(false);
+    }
+    publisher.publish(read.head(), changes);
+  }
+
+  /** Attaches keys that were read before their lease: meta rows come last. */
+  private void attach() {
+    for (LogRow row : unattached) {
+      KeyEntry entry = state.index().get(row.key().toByteArray());
+      if (entry != null && entry.id() == row.id()) {
+        state.meta().leases().attach(row.leaseId(), row.key());
+      }
+    }
+    state.meta().commit();
+    unattached.clear();
+  }
+
+  private Change apply(LogRow row) {
+    byte[] key = row.key().toByteArray();
+    KeyEntry before = state.index().get(key);
+    long previousId = before == null ? 0 : before.idAt(row.revision() - 1);
+    if (before != null) {
+      state.meta().leases().detach(before.leaseId(), row.key());
+    }
+    state.index().load(key, row.id(), row.createRevision(), row.version(), row.leaseId());
+    state.meta().leases().attach(row.leaseId(), row.key());
+    boolean created = row.createRevision() == row.revision();
+    return new Change(row.id(), Change.keyValue(row), created ? 0 : previousId);
+  }
+}

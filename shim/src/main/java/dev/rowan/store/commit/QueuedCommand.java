@@ -1,0 +1,71 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.Caller;
+import dev.rowan.telemetry.tracing.CallTrace;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A command that waits for its place in the order, with the client that waits for its answer. */
+public final class QueuedCommand<R> extends TimedCall {
+  private static final Logger log = LoggerFactory.getLogger(QueuedCommand.class);
+
+  private final Command<R> command;
+  private final Caller caller;
+  private final StreamObserver<R> reply;
+
+  QueuedCommand(
+      Command<R> command,
+      Caller caller,
+      StreamObserver<R> reply,
+      long deadlineNanos,
+      CallTrace trace) {
+    super(deadlineNanos, trace);
+    this.command = command;
+    this.caller = caller;
+    this.reply = reply;
+  }
+
+  public Command<R> command() {
+    return command;
+  }
+
+  public Caller caller() {
+    return caller;
+  }
+
+  /** Whether nobody waits for the answer: it was given, or the client has cancelled the call. */
+  public boolean closed() {
+    return claimed() || (reply instanceof ServerCallStreamObserver<R> call && call.isCancelled());
+  }
+
+  /** Answers with what the command gave: its response, or an {@link EtcdException}. */
+  @SuppressWarnings("unchecked") // the applier gives each command the response of its type
+  public void answer(Object outcome) {
+    try {
+      if (outcome instanceof EtcdException refusal) {
+        fail(refusal);
+      } else if (claim()) {
+        reply.onNext((R) outcome);
+        reply.onCompleted();
+      }
+    } catch (RuntimeException e) {
+      log.atDebug().setCause(e).log("a caller was gone before its answer");
+    }
+  }
+
+  @Override
+  protected void answerError(EtcdException error) {
+    reply.onError(error);
+  }
+
+  public static void failAll(Iterable<QueuedCommand<?>> commands, EtcdError error) {
+    for (QueuedCommand<?> queued : commands) {
+      queued.answer(error.exception());
+    }
+  }
+}

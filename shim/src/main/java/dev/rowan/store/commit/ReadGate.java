@@ -1,0 +1,310 @@
+package dev.rowan.store.commit;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.telemetry.tracing.CallTrace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delays linearizable reads until this instance has every write that was acknowledged before they
+ * came (KV-3).
+ *
+ * <p>If no other instance writes the log, that is always true. Over a shared database, one query of
+ * the head serves all reads that wait, and new reads gather for the next query. Then the index
+ * catches up, and each read runs on the event loop that it came from.
+ */
+public final class ReadGate implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ReadGate.class);
+
+  /** Pause before a database that failed is asked again. */
+  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
+
+  /**
+   * Nanoseconds for which a query waits for more reads when several come at a time. This is about
+   * as long as a query takes, so twice as many reads share it. A single read doesn't wait.
+   */
+  private static final long GATHER_NANOS = 300_000;
+
+  /** If a query served this many reads, the next query waits for as many and more. */
+  private static final int GATHER_FROM = 4;
+
+  private final RevisionLog revisionLog;
+  private final KeyIndex index;
+  private final Sequencer sequencer;
+  private final long timeoutNanos;
+  private final Supplier<Executor> home;
+  private final Consumer<Throwable> fatal;
+  private final Thread thread;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition arrived = lock.newCondition();
+  private List<Waiting> waiting = new ArrayList<>();
+  private List<Waiting> serving = List.of();
+  private int wanted = 1;
+  private volatile boolean stopping;
+
+  /**
+   * Makes a gate that is not started yet.
+   *
+   * @param home the executor on which a read of the current thread runs
+   * @param fatal ends the process after a defect, because no read could be proven current
+   */
+  public ReadGate(
+      RevisionLog revisionLog,
+      KeyIndex index,
+      Sequencer sequencer,
+      Duration requestTimeout,
+      Supplier<Executor> home,
+      Consumer<Throwable> fatal) {
+    this.revisionLog = revisionLog;
+    this.index = index;
+    this.sequencer = sequencer;
+    this.timeoutNanos = requestTimeout.toNanos();
+    this.home = home;
+    this.fatal = fatal;
+    this.thread = Thread.ofPlatform().name("rowan-reads").unstarted(this::run);
+  }
+
+  /** A read that waits. Neither method may block. */
+  public interface Read {
+    /** Reads: the index is current enough. */
+    void run();
+
+    /** Answers that the index could not be made current in time. */
+    void refuse(EtcdException refusal);
+
+    static Read of(Runnable run, Consumer<EtcdException> refuse) {
+      return new Read() {
+        @Override
+        public void run() {
+          run.run();
+        }
+
+        @Override
+        public void refuse(EtcdException refusal) {
+          refuse.accept(refusal);
+        }
+      };
+    }
+  }
+
+  private static final class Waiting extends TimedCall {
+    private final Read read;
+    private final Executor home;
+
+    Waiting(Read read, Executor home, long deadlineNanos) {
+      super(deadlineNanos, CallTrace.current());
+      this.read = read;
+      this.home = home;
+      trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
+    }
+
+    /** Runs the read, unless the timer has refused it. */
+    void run() {
+      if (claim()) {
+        trace().within(this::runClaimed);
+      }
+    }
+
+    private void runClaimed() {
+      try {
+        read.run();
+      } catch (RuntimeException e) {
+        log.atError().setCause(e).log("a read failed");
+        answerError(EtcdError.INTERNAL.exception());
+      }
+    }
+
+    @Override
+    protected void answerError(EtcdException error) {
+      try {
+        read.refuse(error);
+      } catch (RuntimeException e) {
+        log.atDebug().setCause(e).log("a caller was gone before its answer");
+      }
+    }
+  }
+
+  public void start() {
+    if (revisionLog.shared()) {
+      thread.start();
+    }
+  }
+
+  /** Runs a read when it is linearizable: at once where this instance is the only writer. */
+  public void whenCurrent(Read read) {
+    if (!revisionLog.shared()) {
+      read.run();
+      return;
+    }
+    Waiting waiting = new Waiting(read, home.get(), System.nanoTime() + timeoutNanos);
+    if (!admit(waiting)) {
+      waiting.fail(EtcdError.STOPPED.exception());
+    }
+  }
+
+  private boolean admit(Waiting read) {
+    lock.lock();
+    try {
+      if (!stopping) {
+        waiting.add(read);
+        if (waiting.size() >= wanted) {
+          arrived.signal();
+        }
+      }
+      return !stopping;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private List<Waiting> all() {
+    lock.lock();
+    try {
+      List<Waiting> all = new ArrayList<>(serving);
+      all.addAll(waiting);
+      return all;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Refuses expired reads. The timer calls it. */
+  public void refuseLate(long nowNanos) {
+    all().forEach(read -> read.failIfLate(nowNanos));
+  }
+
+  private void run() {
+    try {
+      while (!stopping) {
+        serve(next());
+      }
+    } catch (InterruptedException e) {
+      // close() asks to stop.
+    } catch (RuntimeException | Error e) {
+      fatal.accept(e);
+      throw e;
+    } finally {
+      stop();
+    }
+  }
+
+  /** Takes the reads that wait, at least one. */
+  private List<Waiting> next() throws InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      waiting.removeIf(Waiting::claimed);
+      int shared = serving.size();
+      serving = List.of();
+      wanted = 1;
+      while (waiting.isEmpty()) {
+        arrived.await();
+      }
+      if (shared >= GATHER_FROM) {
+        gather(shared + shared / GATHER_FROM);
+      }
+      serving = waiting;
+      waiting = new ArrayList<>();
+      return serving;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void gather(int reads) throws InterruptedException {
+    wanted = reads;
+    long left = GATHER_NANOS;
+    while (waiting.size() < wanted && left > 0) {
+      left = arrived.awaitNanos(left);
+    }
+  }
+
+  private void stop() {
+    stopping = true;
+    failAll(all(), EtcdError.STOPPED);
+  }
+
+  private void serve(List<Waiting> reads) throws InterruptedException {
+    try {
+      awaitPosition(LogPoller.positionToReach(sequencer.head(), revisionLog.head()));
+      sequencer.reads().over();
+    } catch (LogException e) {
+      sequencer.reads().failed(e);
+      retryLater(reads);
+      return;
+    } catch (ExecutionException | TimeoutException e) {
+      // The sequencer could not catch up, and has logged the reason.
+      retryLater(reads);
+      return;
+    }
+    reads.stream().collect(groupingBy(w -> w.home)).forEach(this::sendHome);
+  }
+
+  private void sendHome(Executor home, List<Waiting> reads) {
+    try {
+      home.execute(() -> runAll(reads));
+    } catch (RejectedExecutionException e) {
+      failAll(reads, EtcdError.STOPPED);
+    }
+  }
+
+  private void runAll(List<Waiting> reads) {
+    try {
+      reads.forEach(Waiting::run);
+    } catch (Error e) {
+      failAll(reads, EtcdError.INTERNAL);
+      fatal.accept(e);
+      throw e;
+    }
+  }
+
+  private static void failAll(List<Waiting> reads, EtcdError error) {
+    reads.forEach(read -> read.fail(error.exception()));
+  }
+
+  private void retryLater(List<Waiting> reads) throws InterruptedException {
+    putBack(reads);
+    TimeUnit.MILLISECONDS.sleep(RETRY_AFTER.toMillis());
+  }
+
+  private void putBack(List<Waiting> reads) {
+    lock.lock();
+    try {
+      waiting.addAll(0, reads);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void awaitPosition(long position)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    if (index.view().position() >= position) {
+      return;
+    }
+    sequencer.submit(new Command.Sync(position, true)).get(timeoutNanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    thread.interrupt();
+  }
+}

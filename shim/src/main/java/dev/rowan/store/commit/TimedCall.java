@@ -1,0 +1,82 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.telemetry.tracing.CallTrace;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+
+/**
+ * A call that is answered exactly once: by its work, or by the timer when its time is over. The
+ * first to {@link #claim} it answers, and the other's answer is dropped. Any thread.
+ */
+public abstract class TimedCall {
+  private static final VarHandle CLAIMED;
+
+  static {
+    try {
+      CLAIMED = MethodHandles.lookup().findVarHandle(TimedCall.class, "claimed", boolean.class);
+    } catch (ReflectiveOperationException e) {
+      throw new ExceptionInInitializerError(e);
+    }
+  }
+
+  private volatile long deadlineNanos;
+  private final CallTrace trace;
+
+  @SuppressWarnings("UnusedVariable") // through CLAIMED
+  private volatile boolean claimed;
+
+  /**
+   * Starts the time of a call.
+   *
+   * @param deadlineNanos when its time is over, as {@link System#nanoTime}
+   * @param trace follows the call until it is answered
+   */
+  protected TimedCall(long deadlineNanos, CallTrace trace) {
+    this.deadlineNanos = deadlineNanos;
+    this.trace = trace;
+  }
+
+  public final long deadlineNanos() {
+    return deadlineNanos;
+  }
+
+  /** Gives the call more time. */
+  protected final void extend(long deadlineNanos) {
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  public final CallTrace trace() {
+    return trace;
+  }
+
+  /** Returns true once: to the one that answers. */
+  protected final boolean claim() {
+    boolean first = CLAIMED.compareAndSet(this, false, true);
+    if (first) {
+      trace.leave();
+    }
+    return first;
+  }
+
+  protected final boolean claimed() {
+    return (boolean) CLAIMED.getAcquire(this);
+  }
+
+  /** Answers with an error, unless the call is answered already. */
+  public final void fail(EtcdException error) {
+    if (claim()) {
+      answerError(error);
+    }
+  }
+
+  /** Answers "request timed out" if the call's time is over. */
+  public final void failIfLate(long nowNanos) {
+    if (deadlineNanos - nowNanos <= 0) {
+      fail(EtcdError.TIMED_OUT.exception());
+    }
+  }
+
+  protected abstract void answerError(EtcdException error);
+}

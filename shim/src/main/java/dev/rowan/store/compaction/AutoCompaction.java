@@ -1,0 +1,142 @@
+package dev.rowan.store.compaction;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.store.apply.Command;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compacts the store on a schedule (CFG-3). If several instances share a database, only the leading
+ * one compacts. The others keep the schedule too, so that they can take over: a revision that
+ * another instance has compacted counts as done. The timer thread calls {@link #step}; any thread
+ * may deliver the reply to a compaction.
+ */
+public final class AutoCompaction {
+  private static final Logger log = LoggerFactory.getLogger(AutoCompaction.class);
+
+  private final Schedule schedule;
+  private final LongSupplier revision;
+  private final LongSupplier nanoTime;
+  private final BooleanSupplier leads;
+  private final Compactor compactor;
+  private boolean compacting;
+
+  /** Compacts, and answers as the KV service does. */
+  @FunctionalInterface
+  public interface Compactor {
+    void compact(Command.Compact command, StreamObserver<CompactionResponse> reply);
+  }
+
+  private AutoCompaction(
+      Schedule schedule,
+      LongSupplier revision,
+      LongSupplier nanoTime,
+      BooleanSupplier leads,
+      Compactor compactor) {
+    this.leads = leads;
+    this.schedule = schedule;
+    this.revision = revision;
+    this.nanoTime = nanoTime;
+    this.compactor = compactor;
+  }
+
+  /**
+   * Starts a schedule. The caller then calls {@link #step} once a {@link #period}.
+   *
+   * @param revision supplies the store's newest
+   * @param nanoTime a clock that never goes back
+   * @param leads whether this instance compacts
+   * @return empty if all history is kept
+   */
+  public static Optional<AutoCompaction> of(
+      Retention retention,
+      LongSupplier revision,
+      LongSupplier nanoTime,
+      BooleanSupplier leads,
+      Compactor compactor) {
+    return switch (retention) {
+      case Retention.Everything() -> Optional.empty();
+      case Retention.Period(Duration period) -> {
+        var schedule = new PeriodicSchedule(period, revision.getAsLong(), nanoTime.getAsLong());
+        yield Optional.of(new AutoCompaction(schedule, revision, nanoTime, leads, compactor));
+      }
+      case Retention.Revisions(long kept) ->
+          Optional.of(
+              new AutoCompaction(new RevisionSchedule(kept), revision, nanoTime, leads, compactor));
+    };
+  }
+
+  /** Time between two steps. */
+  public Duration period() {
+    return schedule.step();
+  }
+
+  /** Starts a compaction if one is due and none is in progress. */
+  public void step() {
+    long now = nanoTime.getAsLong();
+    long due;
+    synchronized (this) {
+      due = schedule.dueRevision(revision.getAsLong(), now);
+      if (due == Schedule.NONE || compacting || !leads.getAsBoolean()) {
+        return;
+      }
+      compacting = true;
+    }
+    log.atInfo().addKeyValue("revision", due).log("auto-compaction begins");
+    CompactionRequest request = CompactionRequest.newBuilder().setRevision(due).build();
+    compactor.compact(new Command.Compact(request), new Outcome(due, now));
+  }
+
+  /** Receives the reply to one compaction. */
+  private final class Outcome implements StreamObserver<CompactionResponse> {
+    private final long revision;
+    private final long beganNanos;
+
+    Outcome(long revision, long beganNanos) {
+      this.revision = revision;
+      this.beganNanos = beganNanos;
+    }
+
+    @Override
+    public void onNext(CompactionResponse response) {
+      finish();
+    }
+
+    @Override
+    public void onError(Throwable t) {
+      if (t instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED) {
+        finish();
+        return;
+      }
+      synchronized (AutoCompaction.this) {
+        compacting = false;
+      }
+      log.atWarn()
+          .addKeyValue("revision", revision)
+          .addKeyValue("error", t.getMessage())
+          .log("auto-compaction failed; it is tried again at the next step");
+    }
+
+    private void finish() {
+      synchronized (AutoCompaction.this) {
+        compacting = false;
+        schedule.compacted(revision, beganNanos);
+      }
+      log.atInfo()
+          .addKeyValue("revision", revision)
+          .addKeyValue("millis", (nanoTime.getAsLong() - beganNanos) / 1_000_000)
+          .log("auto-compaction done");
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+}

@@ -1,0 +1,273 @@
+package dev.rowan.store.compaction;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.auth.Caller;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.index.Garbage;
+import dev.rowan.store.index.KeyIndex;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the rows that compaction made unreadable, as the key index names them, or moves them into
+ * the history. It works in short steps, between which writes go on. After a restart it continues,
+ * since the index still names the remaining rows.
+ *
+ * <p>The timer thread finds the rows of a step, and the sequencer deletes them.
+ */
+public final class Pruner {
+  private static final Logger log = LoggerFactory.getLogger(Pruner.class);
+
+  /** Rows that are found at once: 8 MB of ids, sorted in the order of the database. */
+  private static final int FOUND_MAX = 1_000_000;
+
+  /** The same with a history, whose rows take four times the memory while they are found. */
+  private static final int FOUND_KEPT_MAX = FOUND_MAX / 4;
+
+  /** Keys that the index forgets in one step once their rows have moved, in about 3 ms. */
+  private static final int FORGOTTEN_MAX = 5_000;
+
+  /** Pause before a failed step is retried. */
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  private final KeyIndex index;
+  private final Sequencer sequencer;
+  private final ScheduledExecutorService timer;
+  private final StepSize size;
+  private final Duration pause;
+  private final Delay delay;
+  private final LongSupplier prunableTo;
+  private final @Nullable Predicate<byte[]> kept;
+
+  /** Clients that wait until everything below their compact revision is deleted. */
+  private final List<Waiting> waiting = new ArrayList<>();
+
+  private int holds;
+  private long prunedTo = -1;
+
+  /** Compact revision of the run that is scheduled or in progress; -1 if there is none. */
+  private long pruningTo = -1;
+
+  /** Compact revision of the last run that has begun. */
+  private long begunTo = -1;
+
+  /** Decides how long to wait before the first step. */
+  @FunctionalInterface
+  public interface Delay {
+    Duration of(boolean awaited);
+  }
+
+  private record Waiting(long compactRevision, Runnable done) {}
+
+  /**
+   * Creates a pruner.
+   *
+   * @param rowsMax the most rows in a step ({@code --compaction-batch-limit})
+   * @param pause between two steps ({@code --compaction-sleep-interval})
+   * @param delay before the first step; receives whether a client waits for the pruning
+   * @param prunableTo the compact revision up to which rows may be deleted; call {@link #compacted}
+   *     when it grows
+   * @param kept whether the rows of a key move into the history; null to delete all
+   */
+  public Pruner(
+      KeyIndex index,
+      Sequencer sequencer,
+      ScheduledExecutorService timer,
+      int rowsMax,
+      Duration pause,
+      Delay delay,
+      LongSupplier prunableTo,
+      @Nullable Predicate<byte[]> kept) {
+    this.index = index;
+    this.sequencer = sequencer;
+    this.timer = timer;
+    this.size = new StepSize(Math.min(rowsMax, RevisionLog.PRUNE_ROWS_MAX));
+    this.pause = pause;
+    this.delay = delay;
+    this.prunableTo = prunableTo;
+    this.kept = kept;
+  }
+
+  /** Starts pruning if the store has been compacted further than it is pruned. */
+  public synchronized void compacted() {
+    long to = prunableTo.getAsLong();
+    if (holds == 0 && pruningTo < 0 && to > prunedTo) {
+      pruningTo = to;
+      schedule(() -> begin(to), delay.of(!waiting.isEmpty()));
+    }
+  }
+
+  /**
+   * Begins a run, once: each client that waits schedules it again. A second run would overlap later
+   * ones, and the index would forget rows that are still stored.
+   */
+  private synchronized void begin(long to) {
+    if (to > begunTo) {
+      begunTo = to;
+      schedule(() -> pruneAfter(null), Duration.ZERO);
+    }
+  }
+
+  /** Prevents the pruning of later compactions until it is closed. */
+  public interface Hold extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Keeps the rows that the index's current view, or a later one, can read. */
+  public synchronized Hold hold() {
+    holds++;
+    return this::release;
+  }
+
+  private synchronized void release() {
+    holds--;
+    compacted();
+  }
+
+  private void schedule(Runnable step, Duration delay) {
+    Runnable guarded =
+        () -> {
+          try {
+            step.run();
+          } catch (RuntimeException e) {
+            log.atError().setCause(e).log("a step of pruning failed; it is tried again");
+            schedule(step, RETRY_AFTER);
+          }
+        };
+    try {
+      var _ = timer.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      log.atDebug().log("pruning goes on after the next start");
+    }
+  }
+
+  /** Prunes the keys after this one, or all if it is null. */
+  private void pruneAfter(byte @Nullable [] after) {
+    int most = kept == null ? FOUND_MAX : FOUND_KEPT_MAX;
+    Garbage garbage = index.view().garbage(pruningTo(), after, most, kept);
+    if (garbage.keys().length == 0) {
+      finish();
+    } else {
+      deleteFrom(garbage, 0);
+    }
+  }
+
+  /** Deletes the garbage from an index on, in one or more steps: one key may have many rows. */
+  private void deleteFrom(Garbage garbage, int from) {
+    int rows = garbage.ids().length;
+    int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : FORGOTTEN_MAX));
+    sequencer.submit(
+        new Command.Prune(garbage, from, to, pruningTo()),
+        Caller.INTERNAL,
+        new StreamObserver<Command.Pruned>() {
+          @Override
+          public void onNext(Command.Pruned pruned) {
+            byte[] next = garbage.next();
+            size.took(Math.min(pruned.to(), rows) - from, pruned.took());
+            Duration rest = pauseAfter(pruned.took());
+            if (pruned.to() < garbage.units()) {
+              schedule(() -> deleteFrom(garbage, pruned.to()), rest);
+            } else if (next == null) {
+              finish();
+            } else {
+              schedule(() -> pruneAfter(next), rest);
+            }
+          }
+
+          @Override
+          public void onError(Throwable t) {
+            size.failed();
+            schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+  }
+
+  /** The pause after a step. If requests are waiting, writers get most of the time. */
+  private Duration pauseAfter(Duration took) {
+    Duration others = took.multipliedBy(4);
+    boolean behind = prunableTo.getAsLong() > pruningTo();
+    return sequencer.queued() > 0 && !behind && others.compareTo(pause) > 0 ? others : pause;
+  }
+
+  private synchronized long pruningTo() {
+    return pruningTo;
+  }
+
+  private void finish() {
+    List<Waiting> done = new ArrayList<>();
+    synchronized (this) {
+      prunedTo = pruningTo;
+      pruningTo = -1;
+      waiting.removeIf(w -> w.compactRevision <= prunedTo && done.add(w));
+    }
+    done.forEach(Pruner::answer);
+    compacted();
+  }
+
+  /** A failure must not reach the step: its retry would begin a second run. */
+  private static void answer(Waiting client) {
+    try {
+      client.done.run();
+    } catch (RuntimeException e) {
+      log.atError().setCause(e).log("answering a compaction failed");
+    }
+  }
+
+  /** Delays the reply to a compaction until all its garbage is deleted (KV-61). */
+  public <R> StreamObserver<R> afterPruning(StreamObserver<R> reply) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(R response) {
+        whenPruned(() -> {
+          reply.onNext(response);
+          reply.onCompleted();
+        });
+      }
+
+      @Override
+      public void onError(Throwable t) {
+        if (t instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED) {
+          whenPruned(() -> reply.onError(t));
+        } else {
+          reply.onError(t);
+        }
+      }
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
+  private void whenPruned(Runnable done) {
+    long compactRevision = index.view().compactRevision();
+    synchronized (this) {
+      if (prunedTo < compactRevision) {
+        waiting.add(new Waiting(compactRevision, done));
+        long scheduledTo = pruningTo;
+        if (scheduledTo > begunTo) {
+          schedule(() -> begin(scheduledTo), delay.of(true));
+        }
+        compacted();
+        return;
+      }
+    }
+    done.run();
+  }
+}

@@ -1,0 +1,23 @@
+package dev.rowan.store.compaction;
+
+import java.time.Duration;
+
+/** How much history auto-compaction keeps (CFG-3). */
+public sealed interface Retention {
+  /** Keeps all history. */
+  record Everything() implements Retention {}
+
+  /**
+   * Keeps the history of a period.
+   *
+   * @param period at least a tenth of a second
+   */
+  record Period(Duration period) implements Retention {}
+
+  /**
+   * Keeps a number of the newest revisions.
+   *
+   * @param revisions above 0
+   */
+  record Revisions(long revisions) implements Retention {}
+}

@@ -1,0 +1,211 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.index.KeyIndexView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the changes of a range, newest first, from the key index and the history. As in {@link
+ * StateReader}, the view of the index must be older than the look into the history.
+ */
+final class ChangeReader {
+  private final RevisionLog log;
+  private final PastRows rows;
+
+  ChangeReader(RevisionLog log, PastRows rows) {
+    this.log = log;
+    this.rows = rows;
+  }
+
+  /**
+   * Which changes to read.
+   *
+   * @param afterId the changes' ids are above this one
+   * @param beforeId and below this one
+   */
+  record Query(KeysWanted wanted, long afterId, long beforeId, boolean deletionsOnly) {
+    private Query between(long after, long before) {
+      return new Query(wanted, after, before, deletionsOnly);
+    }
+  }
+
+  /** A change that was found; the history's rows come with their columns. */
+  private record Change(
+      long id, ByteString key, boolean deleted, long previousId, @Nullable BareRow row) {}
+
+  /**
+   * Reads a page.
+   *
+   * @param rowsMax below {@link History#ROWS_MAX}
+   * @param search time to look for rows in the history, after the index is searched
+   */
+  PastPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
+      throws LogException, PastRows.GoneException {
+    History history = log.history();
+    NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
+    // If the index has more than a page, older rows of the history can't be part of it.
+    long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
+    History.Place last =
+        history == null
+            ? null
+            : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
+    // The history's rows may end before the query does. The index's must not go beyond.
+    List<Change> newest =
+        List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
+    if (newest.size() > rowsMax) {
+      newest = newest.subList(0, rowsMax);
+      last = new History.Place(newest.getLast().id, newest.getLast().key);
+    }
+    return new PastPage(complete(view, newest, history), last);
+  }
+
+  /**
+   * Adds the history's newest changes, until these and the newer ones are more than a page.
+   *
+   * @param found changes by id
+   * @return the last row that was looked at; null if no row follows
+   */
+  private static History.@Nullable Place addMoved(
+      History history, Query query, NavigableMap<Long, Change> found, int rowsMax, Duration search)
+      throws LogException {
+    TimeLimit time = TimeLimit.of(search);
+    int batch = query.wanted.batch(rowsMax, History.ROWS_MAX);
+    Query rest = query;
+    while (true) {
+      History.Page moved = moved(history, rest, batch);
+      for (BareRow row : moved.rows()) {
+        if (query.wanted.passes(row.key().toByteArray())) {
+          found.putIfAbsent(row.id(), new Change(row.id(), row.key(), row.deleted(), 0, row));
+        }
+      }
+      History.Place last = moved.last();
+      if (last == null || found.tailMap(last.id()).size() > rowsMax || time.over()) {
+        return last;
+      }
+      rest = query.between(query.afterId, last.id());
+    }
+  }
+
+  /** The id of a key's change at a revision; 0 if it isn't known any more. */
+  long idOf(KeyIndexView view, ByteString key, long revision) throws LogException {
+    Query query =
+        new Query(
+            KeysWanted.all(KeyRange.of(key, ByteString.EMPTY)),
+            RowId.first(revision) - 1,
+            RowId.last(revision) + 1,
+            false);
+    NavigableMap<Long, Change> found = indexed(view, query, 1);
+    if (!found.isEmpty()) {
+      return found.firstKey();
+    }
+    History history = log.history();
+    List<BareRow> moved = history == null ? List.of() : moved(history, query, 1).rows();
+    return moved.isEmpty() ? 0 : moved.getFirst().id();
+  }
+
+  private static History.Page moved(History history, Query query, int rowsMax) throws LogException {
+    History.Keys keys = query.wanted.inHistory(query.wanted.from());
+    return history.changes(query.afterId, query.beforeId, keys, query.deletionsOnly, rowsMax);
+  }
+
+  /**
+   * Finds the newest changes in the index. It looks at the last revisions first, and then at more
+   * and more, because the index is ordered by key.
+   */
+  private static NavigableMap<Long, Change> indexed(KeyIndexView view, Query query, int rowsMax) {
+    NavigableMap<Long, Change> newest = new TreeMap<>();
+    KeyIndexView.ChangeVisitor visitor =
+        (entry, id, deletion, previousId) -> {
+          boolean asked =
+              id > query.afterId && id < query.beforeId && (deletion || !query.deletionsOnly);
+          if (asked
+              && (newest.size() < rowsMax || id > newest.firstKey())
+              && query.wanted.passes(entry.key())) {
+            ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
+            newest.put(id, new Change(id, key, deletion, previousId, null));
+            if (newest.size() > rowsMax) {
+              newest.pollFirstEntry();
+            }
+          }
+        };
+    byte[] from = query.wanted.range().from();
+    byte[] to = query.wanted.range().to();
+    long oldest = RowId.revision(query.afterId + 1);
+    long through = Math.min(view.revision(), RowId.revision(query.beforeId - 1));
+    long width = 4L * rowsMax;
+    while (through >= oldest && newest.size() < rowsMax) {
+      long first = Math.max(oldest, through - width + 1);
+      view.changes(from, to, first, through, visitor);
+      through = first - 1;
+      width = Math.min(16 * width, RowId.REVISION_MAX);
+    }
+    return newest;
+  }
+
+  /**
+   * Adds what was changed. Of keys that the history doesn't keep, the index names compacted rows
+   * for a while after they are deleted. These are left out.
+   */
+  private List<PastPage.Found> complete(
+      KeyIndexView view, List<Change> changes, @Nullable History history)
+      throws LogException, PastRows.GoneException {
+    long[] ids = changes.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
+    Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
+    Map<Long, BareRow> deleted = deleted(changes, history);
+    KeptKeys kept = KeptKeys.of(history);
+    List<PastPage.Found> found = new ArrayList<>(changes.size());
+    for (Change change : changes) {
+      boolean inLog = toRead(change) != 0;
+      BareRow content = inLog ? read.next() : change.deleted ? deleted.get(change.id) : change.row;
+      boolean gone = inLog && content == null;
+      boolean compacted = RowId.revision(change.id) <= view.compactRevision();
+      if (gone && (!compacted || kept.keeps(change.key.toByteArray()))) {
+        throw new PastRows.GoneException();
+      }
+      if (!gone || change.deleted) {
+        found.add(new PastPage.Found(change.id, change.key, change.deleted, content));
+      }
+    }
+    return found;
+  }
+
+  /** The id of the row that has the content of a change of the index; 0 if it isn't known. */
+  private static long toRead(Change change) {
+    return change.deleted ? change.previousId : change.row == null ? change.id : 0;
+  }
+
+  /** What was deleted by those deletions whose key's earlier rows are in the history. */
+  private static Map<Long, BareRow> deleted(List<Change> changes, @Nullable History history)
+      throws LogException {
+    List<Change> deletions =
+        changes.stream().filter(change -> change.deleted && change.previousId == 0).toList();
+    Map<Long, BareRow> deleted = new HashMap<>();
+    if (history != null && !deletions.isEmpty()) {
+      long[] ids = deletions.stream().mapToLong(Change::id).toArray();
+      Iterator<Change> next = deletions.iterator();
+      for (@Nullable BareRow row :
+          history.before(deletions.stream().map(Change::key).toList(), ids)) {
+        long id = next.next().id;
+        if (row != null && !row.deleted()) {
+          deleted.put(id, row);
+        }
+      }
+    }
+    return deleted;
+  }
+}

@@ -1,0 +1,65 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.etcd.KeySelection;
+import dev.rowan.dialects.History;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys that a request asks for.
+ *
+ * @param filter leaves keys of the range out; null if all are wanted
+ * @param required bytes in every key that passes the filter; may be empty
+ */
+record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString required) {
+  /** A range without a filter. */
+  static KeysWanted all(KeyRange range) {
+    return new KeysWanted(range, null, ByteString.EMPTY);
+  }
+
+  /** A range whose keys contain some bytes, and belong to a namespace. Empty ones allow all. */
+  static KeysWanted filtered(KeyRange range, ByteString containing, String namespace) {
+    KeySelection selection = new KeySelection(containing, namespace);
+    return containing.isEmpty() && namespace.isEmpty()
+        ? all(range)
+        : new KeysWanted(range, selection::passes, selection.required());
+  }
+
+  /** The first key. */
+  ByteString from() {
+    return UnsafeByteOperations.unsafeWrap(range.from());
+  }
+
+  /** The key after the last one; null for no end. */
+  @Nullable ByteString to() {
+    byte[] to = range.to();
+    return to == null ? null : UnsafeByteOperations.unsafeWrap(to);
+  }
+
+  /** The rest of the range. */
+  KeysWanted startingAt(ByteString key) {
+    ByteString to = to();
+    return new KeysWanted(KeyRange.of(key, to == null ? KeyRange.NO_END : to), filter, required);
+  }
+
+  /** The keys to read from the history, from a key on. The filter may leave out more. */
+  History.Keys inHistory(ByteString from) {
+    return new History.Keys(from, to(), required);
+  }
+
+  boolean passes(byte[] key) {
+    return filter == null || filter.test(key);
+  }
+
+  /**
+   * How many rows to read at a time to find so many.
+   *
+   * @param searched with a filter, which most rows may not pass
+   */
+  int batch(int missing, int searched) {
+    return filter == null ? Math.min(missing + 1, History.ROWS_MAX) : searched;
+  }
+}

@@ -1,0 +1,216 @@
+package dev.rowan.store.history;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.index.KeyIndexView;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds revisions for times and times for revisions, and refuses what is before the history's
+ * beginning. Blocks on the database. Any thread.
+ */
+final class Moments {
+  /** The revision of an empty store. */
+  private static final long FIRST = 1;
+
+  private final RevisionLog log;
+  private final @Nullable HistoryConfig config;
+
+  /**
+   * Creates the converter.
+   *
+   * @param config null if the history gets no more rows
+   */
+  Moments(RevisionLog log, @Nullable HistoryConfig config) {
+    this.log = log;
+    this.config = config;
+  }
+
+  /**
+   * The revision that a request means.
+   *
+   * @param view a current one
+   */
+  long revision(Moment asked, KeyIndexView view) throws LogException {
+    if (asked.getRevision() < 0 || asked.getTimeMs() < 0) {
+      throw PastRefusal.invalid("a revision or a time is above 0");
+    }
+    boolean behind = config == null && log.mayBeBehind();
+    if (asked.getRevision() > view.revision()) {
+      throw behind ? afterLast(view) : EtcdError.FUTURE_REVISION.exception();
+    }
+    if (asked.getRevision() > 0) {
+      return asked.getRevision();
+    }
+    boolean future = asked.getTimeMs() >= System.currentTimeMillis();
+    if (asked.getTimeMs() == 0 || (future && !behind)) {
+      return view.revision();
+    }
+    History history = log.history();
+    if (history == null) {
+      throw PastRefusal.outOfRange(
+          "this store has no times of its revisions. Start the server with --history-retention, or"
+              + " name a revision");
+    }
+    long found = history.revisionAt(Instant.ofEpochMilli(asked.getTimeMs()));
+    if (found == 0) {
+      return beforeAll(asked.getTimeMs(), view);
+    }
+    if (found < view.revision() && times(new long[] {found + 1})[0] == 0) {
+      throw unknown(asked.getTimeMs(), found); // later ones may be as old
+    }
+    if (behind && asked.getTimeMs() > times(new long[] {view.revision()})[0]) {
+      throw afterLast(view);
+    }
+    return Math.min(found, view.revision());
+  }
+
+  /** The revision after which all changes since a moment come, and perhaps some just before it. */
+  long since(Moment asked, KeyIndexView view) throws LogException {
+    long revision = revision(asked, view);
+    long earlierMillis = asked.getTimeMs() - History.TIME_PRECISION.toMillis();
+    if (asked.getRevision() > 0 || earlierMillis <= 0) {
+      return revision;
+    }
+    long oldest = oldest(view);
+    long earlier;
+    try {
+      earlier = revision(asked.toBuilder().setTimeMs(earlierMillis).build(), view);
+    } catch (PastRefusal e) {
+      earlier = firstAfter(earlierMillis, oldest, revision) - 1; // known times begin in between
+    }
+    return Math.min(revision, Math.max(earlier, oldest));
+  }
+
+  private PastRefusal afterLast(KeyIndexView view) throws LogException {
+    return PastRefusal.invalid(
+        "this file of a quorum's member ends with revision "
+            + dated(view.revision())
+            + ", and the others may have later ones. Name that revision or an earlier moment");
+  }
+
+  private static PastRefusal unknown(long timeMillis, long revision) {
+    return PastRefusal.outOfRange(
+        "the store doesn't know which revision it had at "
+            + time(timeMillis)
+            + ": name a revision, such as "
+            + revision);
+  }
+
+  /**
+   * The revision at a time that is earlier than all known ones: that of the empty store, if the
+   * time of the first write is known. It isn't if the store is older than its history.
+   */
+  private long beforeAll(long timeMillis, KeyIndexView view) throws LogException {
+    long oldest = oldest(view);
+    long first = Math.max(oldest, FIRST + 1);
+    if (first > view.revision()) {
+      return FIRST;
+    }
+    if (times(new long[] {first})[0] <= timeMillis) {
+      throw beforeTimes(timeMillis, oldest, view.revision());
+    }
+    if (oldest > FIRST) {
+      throw tooEarly(time(timeMillis), oldest);
+    }
+    return FIRST;
+  }
+
+  /**
+   * Searches for the first revision with a known time after this one; {@code newest + 1} if none.
+   */
+  private long firstAfter(long timeMillis, long oldest, long newest) throws LogException {
+    long from = oldest;
+    long to = newest + 1;
+    while (from < to) {
+      long middle = (from + to) / 2;
+      if (times(new long[] {middle})[0] <= timeMillis) {
+        from = middle + 1;
+      } else {
+        to = middle;
+      }
+    }
+    return from;
+  }
+
+  /** Names the first known time, because the store is older than that. */
+  private PastRefusal beforeTimes(long timeMillis, long oldest, long newest) throws LogException {
+    long from = firstAfter(0, oldest, newest);
+    return from > newest
+        ? unknown(timeMillis, oldest)
+        : PastRefusal.outOfRange(
+            "the store doesn't know which revision it had at "
+                + time(timeMillis)
+                + ": its history has times from revision "
+                + dated(from)
+                + " on");
+  }
+
+  /** The revision from which on everything is known, except keys that the history doesn't keep. */
+  long oldest(KeyIndexView view) throws LogException {
+    History history = log.history();
+    long inLog = Math.max(FIRST, view.compactRevision());
+    return history == null ? inLog : Math.clamp(history.state().completeFrom(), FIRST, inLog);
+  }
+
+  /**
+   * Refuses a revision whose rows may be deleted. Call it after these are read, because the oldest
+   * ones are deleted meanwhile.
+   */
+  void requireKept(long revision, KeyRange range, KeyIndexView view) throws LogException {
+    if (revision >= view.compactRevision()) {
+      return;
+    }
+    History history = log.history();
+    if (history != null && KeptKeys.of(history).excludes(range)) {
+      throw PastRefusal.outOfRange(
+          "the history of these keys is not kept: they are too long, or --history-exclude has them."
+              + " The oldest revision that can be read is "
+              + view.compactRevision());
+    }
+    long oldest = oldest(view);
+    if (revision < oldest) {
+      throw tooEarly("revision " + revision, oldest);
+    }
+  }
+
+  private PastRefusal tooEarly(String asked, long oldest) throws LogException {
+    return PastRefusal.outOfRange(
+        asked
+            + " is before the history, which is complete from revision "
+            + dated(oldest)
+            + " on"
+            + (config == null ? ". Start the server with --history-retention to keep more" : ""));
+  }
+
+  /** A revision, with its time if that is known. */
+  private String dated(long revision) throws LogException {
+    long millis = times(new long[] {revision})[0];
+    return revision + (millis == 0 ? "" : " (" + time(millis) + ")");
+  }
+
+  private static String time(long millis) {
+    return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  /**
+   * The times of revisions, in milliseconds since 1970; 0 for those that aren't known. A clock that
+   * was ahead after a boot has stored times in the future, which {@link HistoryExpiry} clears once
+   * it trusts the clock again.
+   */
+  long[] times(long[] revisions) throws LogException {
+    History history = log.history();
+    if (history == null) {
+      return new long[revisions.length];
+    }
+    long future = System.currentTimeMillis() + History.CLOCKS_DIFFER_MAX.toMillis();
+    return Arrays.stream(history.times(revisions)).map(time -> time > future ? 0 : time).toArray();
+  }
+}

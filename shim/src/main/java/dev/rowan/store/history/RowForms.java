@@ -1,0 +1,103 @@
+package dev.rowan.store.history;
+
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.ValueForm;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives rows the form that a request asks for, and reads their values only if it needs them. Blocks
+ * on the database. Any thread.
+ */
+final class RowForms {
+  /** Bytes of an answer's rows, unless a single one has more: clients take 4 MiB by default. */
+  static final int BYTES_MAX = 2 << 20;
+
+  private final PastRows rows;
+  private final Decoding decoding;
+
+  RowForms(PastRows rows, Decoding decoding) {
+    this.rows = rows;
+    this.decoding = decoding;
+  }
+
+  /** How a request wants its values. */
+  record Form(ValueForm form, boolean showSecrets) {}
+
+  /**
+   * Makes the rows of an answer, without times.
+   *
+   * @return fewer rows than were found if they have many bytes or take long, but at least one
+   */
+  List<HistoryRow.Builder> of(List<PastPage.Found> found, Form form)
+      throws LogException, PastRows.GoneException {
+    List<HistoryRow.Builder> made = new ArrayList<>(found.size());
+    long bytes = 0;
+    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+    while (made.size() < found.size()) {
+      List<PastPage.Found> part = form.form == ValueForm.NONE ? found : fitting(found, made.size());
+      List<@Nullable LogRow> values = values(part, form);
+      for (int i = 0; i < part.size(); i++) {
+        HistoryRow.Builder row = bare(part.get(i));
+        LogRow value = values.get(i);
+        if (value != null) {
+          decoding.run(() -> ValueText.put(value.value(), form, row));
+        }
+        bytes += row.build().getSerializedSize();
+        if (bytes > BYTES_MAX && !made.isEmpty()) {
+          return made;
+        }
+        made.add(row);
+        if (bytes > BYTES_MAX || (value != null && time.over())) {
+          return made;
+        }
+      }
+    }
+    return made;
+  }
+
+  /** The next rows whose values fit into memory together. */
+  static List<PastPage.Found> fitting(List<PastPage.Found> found, int from) {
+    int to = from;
+    long bytes = 0;
+    while (to < found.size() && bytes < BYTES_MAX) {
+      BareRow content = found.get(to++).content();
+      bytes += content == null ? 0 : content.valueBytes();
+    }
+    return found.subList(from, to);
+  }
+
+  /** The rows with the values; null for those that have none or whose value isn't wanted. */
+  private List<@Nullable LogRow> values(List<PastPage.Found> part, Form form)
+      throws LogException, PastRows.GoneException {
+    List<@Nullable LogRow> values = new ArrayList<>(part.size());
+    if (form.form == ValueForm.NONE) {
+      part.forEach(_ -> values.add(null));
+      return values;
+    }
+    var read = rows.whole(PastPage.contentIds(part)).iterator();
+    for (PastPage.Found row : part) {
+      values.add(row.content() == null ? null : read.next());
+    }
+    return values;
+  }
+
+  private static HistoryRow.Builder bare(PastPage.Found found) {
+    KeyValue.Builder kv =
+        KeyValue.newBuilder().setKey(found.key()).setModRevision(found.revision());
+    HistoryRow.Builder row = HistoryRow.newBuilder().setDeleted(found.deleted());
+    BareRow content = found.content();
+    if (content != null) {
+      kv.setCreateRevision(content.createRevision())
+          .setVersion(content.version())
+          .setLease(content.leaseId());
+      row.setValueBytes(content.valueBytes());
+    }
+    return row.setKv(kv);
+  }
+}

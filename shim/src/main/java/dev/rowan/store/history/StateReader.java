@@ -1,0 +1,144 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what a range held at a revision, in key order.
+ *
+ * <p>The key index names every row that isn't pruned, and the history has the others. A row may
+ * move while it is read. So the view of the index must be older than the look into the history:
+ * then a row that the view lacks has moved already, and one that is in both counts once.
+ *
+ * <pre>
+ * at revision 7      index view     history
+ * a  put 3, put 9    put 9          put 3, end 9      a as put at 3
+ * b  put 5           put 5                            b as put at 5
+ * c  put 6, put 8    put 6, put 8   put 6, end 8      c as put at 6: it moved meanwhile
+ * </pre>
+ */
+final class StateReader {
+  /** Rows of the history between two looks at the time. MariaDB may take 160 ms for 1,000. */
+  private static final int SEARCHED = 250;
+
+  private final RevisionLog log;
+  private final PastRows rows;
+
+  StateReader(RevisionLog log, PastRows rows) {
+    this.log = log;
+    this.rows = rows;
+  }
+
+  /** A key's row. The history's come with their columns. */
+  private record KeyRow(ByteString key, long id, @Nullable BareRow row) {}
+
+  /**
+   * Reads a page. Keys that the history doesn't keep are left out of ranges at compacted revisions,
+   * because some of their rows are pruned.
+   *
+   * @param view the newest one, or an older one
+   * @param rowsMax below {@link History#ROWS_MAX}
+   * @param search time to look for rows that pass the filter
+   */
+  PastPage read(KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
+      throws LogException, PastRows.GoneException {
+    TimeLimit time = TimeLimit.of(search);
+    boolean compacted = revision < view.compactRevision();
+    History history = compacted ? log.history() : null;
+    Predicate<byte[]> kept = compacted ? KeptKeys.of(history)::keeps : _ -> true;
+    Predicate<byte[]> filter = wanted.range().single() ? wanted::passes : kept.and(wanted::passes);
+    List<KeyRow> found = new ArrayList<>();
+    ByteString from = wanted.from();
+    History.Place last;
+    do {
+      int missing = rowsMax - found.size();
+      int batch = wanted.batch(missing, SEARCHED);
+      History.Page moved =
+          history == null
+              ? History.Page.EMPTY
+              : history.at(revision, wanted.inHistory(from), batch);
+      last = moved.last();
+      // The history's rows may end before the range does. The index's must not go beyond.
+      ByteString to = last == null ? wanted.to() : last.nextKey();
+      List<KeyRow> merged =
+          merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);
+      if (merged.size() > missing) {
+        merged = merged.subList(0, missing);
+        last = new History.Place(merged.getLast().id, merged.getLast().key);
+      }
+      found.addAll(merged);
+      from = last == null ? from : last.nextKey();
+    } while (last != null && found.size() < rowsMax && !time.over());
+    return new PastPage(complete(found, kept), last);
+  }
+
+  private static List<KeyRow> indexed(
+      KeyIndexView view,
+      long revision,
+      ByteString from,
+      @Nullable ByteString to,
+      Predicate<byte[]> filter,
+      int max) {
+    List<KeyRow> keyRows = new ArrayList<>();
+    KeyIndexView.RowVisitor visitor =
+        (KeyEntry entry, long id) -> {
+          if (filter.test(entry.key())) {
+            keyRows.add(new KeyRow(UnsafeByteOperations.unsafeWrap(entry.key()), id, null));
+          }
+          return keyRows.size() < max;
+        };
+    view.forEachAt(from.toByteArray(), to == null ? null : to.toByteArray(), revision, visitor);
+    return keyRows;
+  }
+
+  private static List<KeyRow> merge(
+      List<KeyRow> indexed, List<BareRow> moved, Predicate<byte[]> filter) {
+    List<KeyRow> merged = new ArrayList<>(indexed.size() + moved.size());
+    int next = 0;
+    for (BareRow row : moved) {
+      int order = -1;
+      while (next < indexed.size() && (order = compare(indexed.get(next).key, row.key())) < 0) {
+        merged.add(indexed.get(next++));
+      }
+      boolean twice = next < indexed.size() && order == 0;
+      if (!twice && filter.test(row.key().toByteArray())) {
+        merged.add(new KeyRow(row.key(), row.id(), row));
+      }
+    }
+    merged.addAll(indexed.subList(next, indexed.size()));
+    return merged;
+  }
+
+  private static int compare(ByteString a, ByteString b) {
+    return ByteString.unsignedLexicographicalComparator().compare(a, b);
+  }
+
+  private List<PastPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> kept)
+      throws LogException, PastRows.GoneException {
+    long[] ids =
+        keyRows.stream().filter(keyRow -> keyRow.row == null).mapToLong(KeyRow::id).toArray();
+    Iterator<@Nullable BareRow> indexed = rows.bare(ids).iterator();
+    List<PastPage.Found> found = new ArrayList<>(keyRows.size());
+    for (KeyRow keyRow : keyRows) {
+      BareRow row = keyRow.row == null ? indexed.next() : keyRow.row;
+      if (row != null) {
+        found.add(PastPage.Found.put(row));
+      } else if (kept.test(keyRow.key.toByteArray())) {
+        throw new PastRows.GoneException();
+      }
+    }
+    return found;
+  }
+}

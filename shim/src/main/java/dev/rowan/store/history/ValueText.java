@@ -1,0 +1,32 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.Lookalikes;
+import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.ValueForm;
+
+/** Shows values: objects of Kubernetes as YAML, text as it is, and everything else as hex. */
+final class ValueText {
+  private ValueText() {}
+
+  /** Adds a value to a row that has its key, in the form that is wanted. */
+  static void put(ByteString value, RowForms.Form form, HistoryRow.Builder row) {
+    ByteString key = row.getKv().getKey();
+    KubernetesObject object = KubernetesObject.of(key, value);
+    boolean hidden =
+        !form.showSecrets()
+            && (object == null ? Lookalikes.mayBeSecret(key, value) : object.isSecret());
+    row.setHidden(hidden);
+    if (form.form() == ValueForm.RAW) {
+      row.getKvBuilder().setValue(hidden ? ByteString.EMPTY : value);
+    } else if (object == null) {
+      row.setText(hidden ? Undecoded.hidden(value) : Undecoded.plain(value));
+    } else if (object.isYaml() && !hidden) {
+      row.setText(Undecoded.plain(value));
+    } else {
+      row.setText(object.toYaml(form.showSecrets()));
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package dev.rowan.store.index;
+
+import dev.rowan.dialects.RowId;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last creations and deletions of keys, in id order, from which the number of keys at an older
+ * revision follows. Immutable for readers: newer histories share its chunks, and write only behind
+ * its end.
+ */
+final class KeyCountHistory {
+  private static final int CHUNK = 1024;
+
+  /** Chunks to keep, for 65,536 changes. Beyond that, scanning the index costs hardly more. */
+  private static final int CHUNKS_MAX = 64;
+
+  static final KeyCountHistory EMPTY = new KeyCountHistory(new Chunk[0], CHUNK, 0);
+
+  private final Chunk[] chunks;
+
+  /** Changes in the last chunk. */
+  private final int used;
+
+  /** The history holds every change after this revision. */
+  private final long floorRevision;
+
+  private KeyCountHistory(Chunk[] chunks, int used, long floorRevision) {
+    this.chunks = chunks;
+    this.used = used;
+    this.floorRevision = floorRevision;
+  }
+
+  /** Adds a change. Only the writer calls it, on the newest history. */
+  KeyCountHistory plus(long id, byte[] key, boolean created) {
+    KeyCountHistory grown = used < CHUNK ? this : withRoom();
+    grown.chunks[grown.chunks.length - 1].set(grown.used, created ? id : ~id, key);
+    return new KeyCountHistory(grown.chunks, grown.used + 1, grown.floorRevision);
+  }
+
+  private KeyCountHistory withRoom() {
+    boolean full = chunks.length == CHUNKS_MAX;
+    Chunk[] next = Arrays.copyOfRange(chunks, full ? 1 : 0, chunks.length + 1);
+    next[next.length - 1] = new Chunk();
+    return new KeyCountHistory(next, 0, full ? chunks[0].revision(CHUNK - 1) : floorRevision);
+  }
+
+  /** Number of changes after a revision; -1 if the history doesn't reach back that far. */
+  int since(long revision) {
+    if (revision < floorRevision) {
+      return -1;
+    }
+    int changes = 0;
+    for (int c = chunks.length - 1; c >= 0; c--) {
+      int length = length(c);
+      int first = chunks[c].firstAfter(revision, length);
+      changes += length - first;
+      if (first > 0) {
+        break;
+      }
+    }
+    return changes;
+  }
+
+  /** Creations minus deletions in a range, among the newest changes. */
+  long balance(byte[] from, byte @Nullable [] to, int newest) {
+    long balance = 0;
+    int left = newest;
+    for (int c = chunks.length - 1; left > 0; c--) {
+      int length = length(c);
+      int first = Math.max(0, length - left);
+      balance += chunks[c].balance(from, to, first, length);
+      left -= length - first;
+    }
+    return balance;
+  }
+
+  private int length(int chunk) {
+    return chunk == chunks.length - 1 ? used : CHUNK;
+  }
+
+  private static final class Chunk {
+    /** Row ids. A deletion is stored as {@code ~id}. */
+    private final long[] ids = new long[CHUNK];
+
+    private final byte[][] keys = new byte[CHUNK][];
+
+    void set(int at, long signedId, byte[] key) {
+      ids[at] = signedId;
+      keys[at] = key;
+    }
+
+    long revision(int at) {
+      return RowId.revision(ids[at] < 0 ? ~ids[at] : ids[at]);
+    }
+
+    int firstAfter(long revision, int length) {
+      int low = 0;
+      int high = length;
+      while (low < high) {
+        int middle = (low + high) >>> 1;
+        if (revision(middle) <= revision) {
+          low = middle + 1;
+        } else {
+          high = middle;
+        }
+      }
+      return low;
+    }
+
+    int balance(byte[] from, byte @Nullable [] to, int first, int end) {
+      int balance = 0;
+      for (int i = first; i < end; i++) {
+        boolean inside =
+            Arrays.compareUnsigned(keys[i], from) >= 0
+                && (to == null || Arrays.compareUnsigned(keys[i], to) < 0);
+        balance += inside ? (ids[i] < 0 ? -1 : 1) : 0;
+      }
+      return balance;
+    }
+  }
+}

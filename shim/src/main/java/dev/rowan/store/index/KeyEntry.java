@@ -1,0 +1,214 @@
+package dev.rowan.store.index;
+
+import dev.rowan.dialects.RowId;
+import java.util.Arrays;
+
+/**
+ * A key with all its kept changes, as of the newest one. Immutable, and safe for any thread.
+ *
+ * <p>The entries of one key share an array of older row ids. When a new entry supersedes the
+ * newest, the latter's id is written into the slot behind its own history. No entry reads beyond
+ * its own {@code count}, and the slot at an entry's count only ever holds that entry's id. So
+ * published entries stay intact when a batch is rolled back and the key is changed again.
+ */
+public final class KeyEntry {
+  private static final long[] NO_HISTORY = {};
+
+  private final byte[] key;
+
+  /** The older row ids, ascending. A deletion is stored as {@code ~id}. */
+  private final long[] history;
+
+  private final int count;
+  private final long id;
+  private final long createRevision;
+  private final long version;
+  private final long leaseId;
+
+  private KeyEntry(
+      byte[] key,
+      long[] history,
+      int count,
+      long id,
+      long createRevision,
+      long version,
+      long leaseId) {
+    this.key = key;
+    this.history = history;
+    this.count = count;
+    this.id = id;
+    this.createRevision = createRevision;
+    this.version = version;
+    this.leaseId = leaseId;
+  }
+
+  static KeyEntry first(byte[] key, long id, long createRevision, long version, long leaseId) {
+    return new KeyEntry(key, NO_HISTORY, 0, id, createRevision, version, leaseId);
+  }
+
+  /** Creates the entry after one more change. Only the writer calls it, on the newest entry. */
+  KeyEntry next(long nextId, long nextCreateRevision, long nextVersion, long nextLeaseId) {
+    if (nextId <= id) {
+      throw new IllegalArgumentException("row " + nextId + " does not follow row " + id);
+    }
+    long[] ids = count < history.length ? history : Arrays.copyOf(history, grown(count));
+    ids[count] = signed(count);
+    return new KeyEntry(key, ids, count + 1, nextId, nextCreateRevision, nextVersion, nextLeaseId);
+  }
+
+  private static int grown(int length) {
+    return length + (length >> 1) + 1;
+  }
+
+  /** The key. Don't modify it. */
+  public byte[] key() {
+    return key;
+  }
+
+  /** Row id of the newest change. */
+  public long id() {
+    return id;
+  }
+
+  /** Revision of the newest change. */
+  public long modRevision() {
+    return RowId.revision(id);
+  }
+
+  /** Revision of the put that created the key; 0 if the newest change is a deletion. */
+  public long createRevision() {
+    return createRevision;
+  }
+
+  /** Number of puts since the key was created; 0 if the newest change is a deletion. */
+  public long version() {
+    return version;
+  }
+
+  /** Lease of the newest change, 0 if none. */
+  public long leaseId() {
+    return leaseId;
+  }
+
+  /** Whether the newest change is a deletion. */
+  public boolean deleted() {
+    return version == 0;
+  }
+
+  /** Number of kept changes, at least 1. */
+  public int changesKept() {
+    return count + 1;
+  }
+
+  /** Number of kept changes after one revision, up to and including another. */
+  public int changesBetween(long afterRevision, long throughRevision) {
+    return lastThrough(throughRevision) - lastThrough(afterRevision);
+  }
+
+  /** Row id of the put that is visible at a revision; 0 if the key doesn't exist there. */
+  public long idAt(long revision) {
+    int at = lastThrough(revision);
+    return at < 0 ? 0 : Math.max(signed(at), 0);
+  }
+
+  /** The change at an index, from the oldest: its row id, or {@code ~id} for a deletion. */
+  private long signed(int index) {
+    if (index < count) {
+      return history[index];
+    }
+    return version == 0 ? ~id : id;
+  }
+
+  private long revisionOf(int index) {
+    return RowId.revision(unsigned(signed(index)));
+  }
+
+  private static long unsigned(long signedId) {
+    return signedId < 0 ? ~signedId : signedId;
+  }
+
+  /** Index of the newest change up to a revision; -1 if there is none. */
+  private int lastThrough(long revision) {
+    if (modRevision() <= revision) {
+      return count;
+    }
+    int low = 0;
+    int high = count;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (revisionOf(middle) <= revision) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low - 1;
+  }
+
+  /** Visits the kept changes of these revisions, the oldest first. */
+  void changes(long fromRevision, long throughRevision, KeyIndexView.ChangeVisitor visitor) {
+    for (int i = lastThrough(fromRevision - 1) + 1; i <= count; i++) {
+      long change = signed(i);
+      long changeId = unsigned(change);
+      if (RowId.revision(changeId) > throughRevision) {
+        return;
+      }
+      visitor.visit(this, changeId, change < 0, previousOf(i));
+    }
+  }
+
+  /**
+   * The put that was visible one revision before a change; 0 if there was none, or if the change's
+   * own revision deleted the key before.
+   */
+  private long previousOf(int index) {
+    int previous = index - 1;
+    if (previous >= 0 && signed(previous) < 0) {
+      return 0;
+    }
+    while (previous >= 0 && revisionOf(previous) == revisionOf(index)) {
+      previous--;
+    }
+    return previous < 0 ? 0 : Math.max(signed(previous), 0);
+  }
+
+  /**
+   * Number of changes, from the oldest, that a compaction makes unreadable. These are all changes
+   * before the newest one up to the compact revision, and that one too if it is a deletion at an
+   * older revision.
+   */
+  int garbageCount(long compactRevision) {
+    int at = lastThrough(compactRevision);
+    boolean spent = at >= 0 && signed(at) < 0 && revisionOf(at) < compactRevision;
+    return spent ? at + 1 : Math.max(at, 0);
+  }
+
+  /** Copies the row ids of the oldest changes. */
+  void copyIds(int changes, long[] target, int offset) {
+    for (int i = 0; i < changes; i++) {
+      target[offset + i] = unsigned(signed(i));
+    }
+  }
+
+  /**
+   * Copies the ends of the oldest changes: the revision of the next change, and of a deletion its
+   * own. A put among them is always followed by another change.
+   */
+  void copyEnds(int changes, long[] target, int offset) {
+    for (int i = 0; i < changes; i++) {
+      target[offset + i] = revisionOf(signed(i) < 0 ? i : i + 1);
+    }
+  }
+
+  /** The smallest compact revision at which this key has garbage. */
+  long garbageFrom() {
+    long superseded = count == 0 ? Long.MAX_VALUE : revisionOf(1);
+    return signed(0) < 0 ? Math.min(revisionOf(0) + 1, superseded) : superseded;
+  }
+
+  /** Creates an entry without the oldest changes. The newest change always stays. */
+  KeyEntry withoutOldest(int changes) {
+    long[] kept = changes == count ? NO_HISTORY : Arrays.copyOfRange(history, changes, count);
+    return new KeyEntry(key, kept, count - changes, id, createRevision, version, leaseId);
+  }
+}

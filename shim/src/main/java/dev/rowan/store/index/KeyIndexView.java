@@ -1,0 +1,242 @@
+package dev.rowan.store.index;
+
+import java.util.Arrays;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The key index as of one revision. Immutable once published. Any thread reads it without locks.
+ *
+ * <p>Ranges include {@code from} and exclude {@code to}, in unsigned byte order. A null {@code to}
+ * means no end. A range that ends before it starts is empty.
+ */
+public final class KeyIndexView {
+  private final Node root;
+  private final KeyCountHistory countHistory;
+  private final long revision;
+  private final long compactRevision;
+  private final long position;
+
+  KeyIndexView(
+      Node root, KeyCountHistory countHistory, long revision, long compactRevision, long position) {
+    this.root = root;
+    this.countHistory = countHistory;
+    this.revision = revision;
+    this.compactRevision = compactRevision;
+    this.position = position;
+  }
+
+  /** Receives entries in key order. */
+  public interface Visitor {
+    /** Returns whether to continue. */
+    boolean visit(KeyEntry entry);
+  }
+
+  /** Receives the keys that exist at a revision, in key order. */
+  public interface RowVisitor {
+    /** Receives a key and the id of its visible row. Returns whether to continue. */
+    boolean visit(KeyEntry entry, long id);
+  }
+
+  /** Receives changes, ordered by key, then ascending. */
+  public interface ChangeVisitor {
+    /**
+     * Receives one change.
+     *
+     * @param previousId the put that was visible one revision before (W-8); 0 if there was none, if
+     *     it is not kept, or if this change creates the key
+     */
+    void visit(KeyEntry entry, long id, boolean deletion, long previousId);
+  }
+
+  Node root() {
+    return root;
+  }
+
+  KeyCountHistory countHistory() {
+    return countHistory;
+  }
+
+  /** The newest revision of this view. */
+  public long revision() {
+    return revision;
+  }
+
+  /** The oldest readable revision; -1 before the first compaction. */
+  public long compactRevision() {
+    return compactRevision;
+  }
+
+  /** The log's position at this view. */
+  public long position() {
+    return position;
+  }
+
+  /** Finds a key's entry, which may be deleted; null if no change of the key is kept. */
+  public @Nullable KeyEntry get(byte[] key) {
+    Node node = root;
+    while (node instanceof Inner inner) {
+      node = inner.children[inner.slot(key)];
+    }
+    Leaf leaf = (Leaf) node;
+    int at = leaf.search(key);
+    return at < 0 ? null : leaf.entries[at];
+  }
+
+  /** Visits the entries of a range, including deleted ones. */
+  public void forEach(byte[] from, byte @Nullable [] to, Visitor visitor) {
+    visit(root, from, to, 0, visitor);
+  }
+
+  /** Visits the keys of a range that are live at the newest revision. */
+  public void forEachLive(byte[] from, byte @Nullable [] to, RowVisitor visitor) {
+    visit(root, from, to, 1, e -> e.deleted() || visitor.visit(e, e.id()));
+  }
+
+  /** Visits the keys of a range that are live at a revision. It must not be compacted. */
+  public void forEachAt(byte[] from, byte @Nullable [] to, long atRevision, RowVisitor visitor) {
+    if (atRevision >= revision) {
+      forEachLive(from, to, visitor);
+      return;
+    }
+    Visitor visible =
+        entry -> {
+          long id = entry.idAt(atRevision);
+          return id == 0 || visitor.visit(entry, id);
+        };
+    visit(root, from, to, 0, visible);
+  }
+
+  /** Visits a range except subtrees with fewer live keys. Returns false if the visitor stopped. */
+  private static boolean visit(
+      Node node, byte @Nullable [] from, byte @Nullable [] to, int liveMin, Visitor visitor) {
+    if (node.live < liveMin) {
+      return true;
+    }
+    switch (node) {
+      case Leaf leaf -> {
+        int end = leaf.to(to);
+        for (int i = leaf.from(from); i < end; i++) {
+          if (!visitor.visit(leaf.entries[i])) {
+            return false;
+          }
+        }
+      }
+      case Inner inner -> {
+        int first = inner.from(from);
+        int last = inner.to(to);
+        for (int i = first; i <= last; i++) {
+          byte[] childFrom = i == first ? from : null;
+          byte[] childTo = i == last ? to : null;
+          if (!visit(inner.children[i], childFrom, childTo, liveMin, visitor)) {
+            return false;
+          }
+        }
+      }
+    }
+    return true;
+  }
+
+  /** Counts the keys of a range that are live at the newest revision, in O(log n). */
+  public long count(byte[] from, byte @Nullable [] to) {
+    long end = to == null ? root.live : liveBelow(to);
+    return Math.max(0, end - liveBelow(from));
+  }
+
+  private long liveBelow(byte[] key) {
+    long below = 0;
+    Node node = root;
+    while (node instanceof Inner inner) {
+      int slot = inner.slot(key);
+      below += inner.liveBefore(slot);
+      node = inner.children[slot];
+    }
+    return below + ((Leaf) node).liveBelow(key);
+  }
+
+  /**
+   * Counts the keys of a range that are live at a revision, which must not be compacted. The cost
+   * is that of the range's leaves that have changed since, or of the creations and deletions since,
+   * whichever is less.
+   */
+  public long count(byte[] from, byte @Nullable [] to, long atRevision) {
+    if (atRevision >= revision) {
+      return count(from, to);
+    }
+    int changes = countHistory.since(atRevision);
+    CountAt scan = new CountAt(atRevision, changes < 0 ? Long.MAX_VALUE : changes);
+    if (changes != 0 && scan.add(root, from, to)) {
+      return scan.count();
+    }
+    return count(from, to) - countHistory.balance(from, to, changes);
+  }
+
+  /**
+   * Visits every kept change of a range with {@code fromRevision <= revision <= throughRevision}.
+   * The cost is that of the range's leaves that have changed since.
+   */
+  public void changes(
+      byte[] from,
+      byte @Nullable [] to,
+      long fromRevision,
+      long throughRevision,
+      ChangeVisitor visitor) {
+    changes(root, from, to, fromRevision, throughRevision, visitor);
+  }
+
+  private static void changes(
+      Node node,
+      byte @Nullable [] from,
+      byte @Nullable [] to,
+      long fromRevision,
+      long throughRevision,
+      ChangeVisitor visitor) {
+    if (node.newestRevision < fromRevision) {
+      return;
+    }
+    switch (node) {
+      case Leaf leaf -> {
+        int end = leaf.to(to);
+        for (int i = leaf.from(from); i < end; i++) {
+          leaf.entries[i].changes(fromRevision, throughRevision, visitor);
+        }
+      }
+      case Inner inner -> {
+        int first = inner.from(from);
+        int last = inner.to(to);
+        for (int i = first; i <= last; i++) {
+          byte[] childFrom = i == first ? from : null;
+          byte[] childTo = i == last ? to : null;
+          changes(inner.children[i], childFrom, childTo, fromRevision, throughRevision, visitor);
+        }
+      }
+    }
+  }
+
+  /**
+   * Collects the rows that a compaction makes unreadable, in key order. The cost depends on the
+   * garbage, not on the size of the index.
+   *
+   * @param after the key after which to start; null to start with the first key
+   * @param idsMax stops after this many rows, but completes the last key
+   */
+  public Garbage garbage(long atCompactRevision, byte @Nullable [] after, int idsMax) {
+    return garbage(atCompactRevision, after, idsMax, null);
+  }
+
+  /**
+   * Collects rows as the other method does, with their ends.
+   *
+   * @param kept whether a history keeps a key's rows; null without a history
+   */
+  public Garbage garbage(
+      long atCompactRevision,
+      byte @Nullable [] after,
+      int idsMax,
+      @Nullable Predicate<byte[]> kept) {
+    GarbageCollector collector = new GarbageCollector(atCompactRevision, idsMax, kept);
+    boolean done =
+        collector.add(root, after == null ? null : Arrays.copyOf(after, after.length + 1));
+    return collector.garbage(done);
+  }
+}

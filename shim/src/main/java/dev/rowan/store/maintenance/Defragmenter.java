@@ -1,0 +1,187 @@
+package dev.rowan.store.maintenance;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.etcdserverpb.DefragmentResponse;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.telemetry.metrics.Metrics;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Defragments the log (M-3). If the log belongs to this instance alone, the sequencer does it in
+ * short steps between batches; a shared log is defragmented at the same time as batches are
+ * appended. The size is measured before the reply, so that a client can disarm the NOSPACE alarm
+ * next.
+ *
+ * <p>Defragmenting may take longer than a client waits, and the client then tries again. So all
+ * requests that arrive during a run share the next run, which is skipped if all their clients have
+ * gone. Safe for any thread; one thread does the work.
+ */
+public final class Defragmenter {
+  /** The most requests that may wait for the next run. */
+  private static final int WAITING_MAX = 100;
+
+  private static final Duration PAUSE_MAX = Duration.ofMillis(20);
+
+  private static final Logger log = LoggerFactory.getLogger(Defragmenter.class);
+
+  private final Work work;
+  private final StoreSize size;
+  private final Executor thread;
+  private final Metrics metrics;
+  private final List<StreamObserver<DefragmentResponse>> waiting = new ArrayList<>();
+  private boolean running;
+
+  /** Takes one step, and returns whether there is more to do. */
+  interface Work {
+    boolean step() throws LogException, InterruptedException;
+  }
+
+  /**
+   * Creates a defragmenter.
+   *
+   * @param thread a thread for this alone
+   */
+  public Defragmenter(
+      RevisionLog revisionLog,
+      Sequencer sequencer,
+      StoreSize size,
+      Executor thread,
+      Metrics metrics) {
+    this(
+        revisionLog.shared() ? revisionLog::defragment : () -> stepOn(sequencer),
+        size,
+        thread,
+        metrics);
+  }
+
+  Defragmenter(Work work, StoreSize size, Executor thread, Metrics metrics) {
+    this.work = work;
+    this.size = size;
+    this.thread = thread;
+    this.metrics = metrics;
+  }
+
+  public void defragment(StreamObserver<DefragmentResponse> reply) {
+    if (!enqueue(reply)) {
+      reply.onError(EtcdError.TOO_MANY_REQUESTS.exception());
+    }
+  }
+
+  private synchronized boolean enqueue(StreamObserver<DefragmentResponse> reply) {
+    if (waiting.size() >= WAITING_MAX) {
+      return false;
+    }
+    if (!running) {
+      try {
+        thread.execute(this::runAll);
+      } catch (RejectedExecutionException e) {
+        return false;
+      }
+      running = true;
+    }
+    waiting.add(reply);
+    return true;
+  }
+
+  private void runAll() {
+    for (List<StreamObserver<DefragmentResponse>> round = nextRound();
+        !round.isEmpty();
+        round = nextRound()) {
+      run(round);
+    }
+  }
+
+  /** Takes the waiting requests, except those whose clients have gone. */
+  private synchronized List<StreamObserver<DefragmentResponse>> nextRound() {
+    List<StreamObserver<DefragmentResponse>> next =
+        waiting.stream().filter(reply -> !cancelled(reply)).toList();
+    waiting.clear();
+    running = !next.isEmpty();
+    return next;
+  }
+
+  private static boolean cancelled(StreamObserver<?> reply) {
+    return reply instanceof ServerCallStreamObserver<?> call && call.isCancelled();
+  }
+
+  private void run(List<StreamObserver<DefragmentResponse>> round) {
+    long started = System.nanoTime();
+    metrics.defragmenting(true);
+    try {
+      for (long began = System.nanoTime(); work.step(); began = System.nanoTime()) {
+        // Writers get as much time as the step took. Without a pause, this thread would take the
+        // lock of a member's file again before a waiting thread has woken up.
+        LockSupport.parkNanos(Math.min(System.nanoTime() - began, PAUSE_MAX.toNanos()));
+      }
+      metrics.defragmented(System.nanoTime() - started);
+      size.measure();
+      log.atInfo()
+          .addKeyValue("bytes", size.measured().bytes())
+          .addKeyValue("bytesInUse", size.measured().bytesInUse())
+          .log("defragmented the database");
+      round.forEach(Defragmenter::answer);
+    } catch (LogException e) {
+      log.atWarn().addKeyValue("error", e.getMessage()).log("the database was not defragmented");
+      fail(round, refusal(e).exception());
+    } catch (EtcdException refusal) {
+      fail(round, refusal);
+    } catch (InterruptedException e) {
+      fail(round, EtcdError.STOPPED.exception());
+    } catch (RuntimeException e) {
+      log.atError().setCause(e).log("defragmenting failed");
+      fail(round, EtcdError.INTERNAL.exception());
+    } finally {
+      metrics.defragmenting(false);
+    }
+  }
+
+  private static EtcdError refusal(LogException e) {
+    return switch (e) {
+      case LogException.Full _ -> EtcdError.NO_SPACE;
+      case LogException.Corrupt _ -> EtcdError.CORRUPT;
+      default -> EtcdError.TIMED_OUT;
+    };
+  }
+
+  private static void answer(StreamObserver<DefragmentResponse> reply) {
+    try {
+      reply.onNext(DefragmentResponse.getDefaultInstance());
+      reply.onCompleted();
+    } catch (RuntimeException e) {
+      log.atDebug().setCause(e).log("a caller was gone before its answer");
+    }
+  }
+
+  private static void fail(List<StreamObserver<DefragmentResponse>> round, EtcdException refusal) {
+    for (StreamObserver<DefragmentResponse> reply : round) {
+      if (!cancelled(reply)) {
+        reply.onError(refusal);
+      }
+    }
+  }
+
+  /** Takes one step on the sequencer's thread, and waits for it. */
+  private static boolean stepOn(Sequencer sequencer) throws InterruptedException {
+    try {
+      return sequencer.submit(new Command.Defragment()).get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof EtcdException refusal
+          ? refusal
+          : new IllegalStateException(e.getCause());
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package dev.rowan.store.maintenance;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmResponse;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.store.alarm.AlarmStore;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.apply.WriteCost;
+import dev.rowan.store.auth.Caller;
+import dev.rowan.store.commit.Sequencer;
+import io.grpc.stub.StreamObserver;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the size of the store (M-10). Every put, transaction and lease is checked, which costs two
+ * reads of memory. Safe for any thread.
+ *
+ * <p>The quota applies to the space in use, because databases reuse freed space: a compaction makes
+ * room without defragmenting. The measured size is a second old at most, and later commits are
+ * added. Concurrent requests may exceed the quota together.
+ */
+public final class Quota {
+  /** etcd's default. */
+  private static final long DEFAULT_BYTES = 2L << 30;
+
+  /** The size of a lease, as etcd counts it. */
+  private static final int LEASE_BYTES = 64;
+
+  private static final Logger log = LoggerFactory.getLogger(Quota.class);
+
+  private final long configuredBytes;
+  private final StoreSize size;
+  private final AlarmStore alarms;
+  private final Sequencer sequencer;
+  private final AlarmMember ownAlarm;
+
+  /**
+   * Creates a quota.
+   *
+   * @param configuredBytes 0 for the default, negative for no limit
+   * @param memberId the member that raises the alarm
+   */
+  public Quota(
+      long configuredBytes, StoreSize size, AlarmStore alarms, Sequencer sequencer, long memberId) {
+    this.configuredBytes = configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
+    this.size = size;
+    this.alarms = alarms;
+    this.sequencer = sequencer;
+    this.ownAlarm =
+        AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
+  }
+
+  /** The quota as Status reports it; negative for no limit. */
+  public long bytes() {
+    return configuredBytes;
+  }
+
+  public boolean allows(PutRequest put) {
+    return allows(WriteCost.of(put));
+  }
+
+  public boolean allows(TxnRequest txn) {
+    return allows(WriteCost.of(txn));
+  }
+
+  public boolean allowsLease() {
+    return allows(LEASE_BYTES);
+  }
+
+  private boolean allows(long cost) {
+    return cost == 0 || configuredBytes < 0 || size.bytesInUse() + cost < configuredBytes;
+  }
+
+  /** Raises the alarm if it isn't raised yet, then refuses the request. */
+  public void refuse(StreamObserver<?> reply) {
+    EtcdException refusal = EtcdError.NO_SPACE.exception();
+    if (alarms.committed().contains(ownAlarm)) {
+      reply.onError(refusal);
+      return;
+    }
+    AlarmRequest raise =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmAction.ACTIVATE)
+            .setMemberID(ownAlarm.getMemberID())
+            .setAlarm(AlarmType.NOSPACE)
+            .build();
+    sequencer.submit(
+        new Command.Alarm(raise),
+        Caller.INTERNAL,
+        new StreamObserver<AlarmResponse>() {
+          @Override
+          public void onNext(AlarmResponse response) {
+            log.atError()
+                .addKeyValue("bytesInUse", size.bytesInUse())
+                .addKeyValue("quotaBytes", configuredBytes)
+                .log("the database has reached its quota; it takes no more puts");
+          }
+
+          @Override
+          public void onError(Throwable t) {
+            reply.onError(refusal);
+          }
+
+          @Override
+          public void onCompleted() {
+            reply.onError(refusal);
+          }
+        });
+  }
+}

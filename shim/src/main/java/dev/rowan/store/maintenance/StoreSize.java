@@ -1,0 +1,78 @@
+package dev.rowan.store.maintenance;
+
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RevisionLog.LogSize;
+import dev.rowan.store.apply.Change;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last measured size of the store, so that no request has to query the database for it. Safe
+ * for any thread.
+ *
+ * <p>The size is measured once a second during writes, and every {@link #IDLE_PERIOD} otherwise.
+ * Commits add their bytes at once; space that was freed shows at the next measurement. While the
+ * database is unavailable, the last size stays.
+ */
+public final class StoreSize {
+  /** Approximate size of a row without its key and value. */
+  private static final int ROW_BYTES = 64;
+
+  /** The longest delay until changes by pruning and by other instances show. */
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
+
+  private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
+
+  private final RevisionLog revisionLog;
+  private final AtomicLong bytesSince = new AtomicLong();
+  private volatile LogSize measured;
+  private volatile long measuredNanos = System.nanoTime();
+
+  public StoreSize(RevisionLog revisionLog) throws LogException {
+    this.revisionLog = revisionLog;
+    this.measured = revisionLog.size();
+  }
+
+  /** As last measured. */
+  public LogSize measured() {
+    return measured;
+  }
+
+  /** The measured bytes in use plus the commits since. */
+  public long bytesInUse() {
+    return measured.bytesInUse() + bytesSince.get();
+  }
+
+  /** Adds the bytes of a commit. */
+  public void committed(List<Change> changes) {
+    long bytes = 0;
+    for (Change change : changes) {
+      bytes += ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+    }
+    bytesSince.addAndGet(bytes);
+  }
+
+  /** Queries the database for the size. */
+  public void measure() {
+    long counted = bytesSince.get();
+    try {
+      measured = revisionLog.size();
+      measuredNanos = System.nanoTime();
+      bytesSince.addAndGet(-counted);
+    } catch (LogException e) {
+      log.atDebug().setCause(e).log("the size of the database stays the last known");
+    }
+  }
+
+  /** Calls {@link #measure}, unless the size is recent and nothing was committed since. */
+  public void measureWhenDue() {
+    boolean lately = System.nanoTime() - measuredNanos < IDLE_PERIOD.toNanos();
+    if (!lately || bytesSince.get() != 0) {
+      measure();
+    }
+  }
+}

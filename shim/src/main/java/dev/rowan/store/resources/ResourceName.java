@@ -1,0 +1,79 @@
+package dev.rowan.store.resources;
+
+import com.google.protobuf.ByteString;
+import java.util.Set;
+
+/**
+ * Finds the kind of thing that a key is about, by the key's path.
+ *
+ * <pre>
+ * key                                          resource                          part
+ * /registry/pods/default/web-1                 /registry/pods/                   default/
+ * /registry/example.com/widgets/default/a      /registry/example.com/widgets/    default/
+ * /registry/services/specs/default/web         /registry/services/specs/         default/
+ * /registry/namespaces/default                 /registry/namespaces/
+ * /apisix/routes/1                             /apisix/                          routes/
+ * service/db/leader                            service/                          db/
+ * greeting                                     (empty)
+ * </pre>
+ */
+final class ResourceName {
+  private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
+  private static final ByteString SERVICES = ByteString.copyFromUtf8("/registry/services/");
+
+  /** Resources that are counted as a whole once there are too many parts. */
+  static final int WHOLE_MAX = 1_000;
+
+  private ResourceName() {}
+
+  /** Length of the resource's prefix, with its last slash; 0 if the key has no path. */
+  static int length(ByteString key) {
+    if (!key.startsWith(REGISTRY)) {
+      return afterSlash(key, 1);
+    }
+    int end = afterSlash(key, REGISTRY.size());
+    boolean group = end > 0 && (key.startsWith(SERVICES) || hasDot(key, REGISTRY.size(), end));
+    int within = group ? afterSlash(key, end) : 0;
+    return within > 0 ? within : end > 0 ? end : REGISTRY.size();
+  }
+
+  /** Length of the prefix of the resource's part, such as a namespace; the resource's if none. */
+  static int partLength(ByteString key, int resource) {
+    return resource == 0 ? 0 : Math.max(resource, afterSlash(key, resource));
+  }
+
+  /**
+   * The first of a key's prefixes that may be counted: its part, its resource, or none.
+   *
+   * @param known the prefixes that are counted
+   * @param max their greatest number, without {@link #WHOLE_MAX} more for resources
+   */
+  static ByteString counted(ByteString key, Set<ByteString> known, int max) {
+    int resource = length(key);
+    ByteString part = key.substring(0, partLength(key, resource));
+    if (known.size() < max || known.contains(part)) {
+      return part;
+    }
+    ByteString whole = key.substring(0, resource);
+    return known.size() < max + WHOLE_MAX || known.contains(whole) ? whole : ByteString.EMPTY;
+  }
+
+  /** The end of the path's element that begins at an index, with its slash; 0 if there is none. */
+  static int afterSlash(ByteString key, int from) {
+    for (int i = from; i < key.size(); i++) {
+      if (key.byteAt(i) == '/') {
+        return i + 1;
+      }
+    }
+    return 0;
+  }
+
+  private static boolean hasDot(ByteString key, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (key.byteAt(i) == '.') {
+        return true;
+      }
+    }
+    return false;
+  }
+}

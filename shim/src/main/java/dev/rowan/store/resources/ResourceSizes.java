@@ -1,0 +1,199 @@
+package dev.rowan.store.resources;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.index.KeyIndex;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the keys of each resource and their bytes, again and again in the background. It takes up
+ * to a thousand keys at a time from the index, asks the database for the lengths of their values,
+ * and then rests for longer than that took. So it needs no memory for each key.
+ */
+public final class ResourceSizes {
+  /** How often to look whether a count is due. */
+  public static final Duration PERIOD = Duration.ofSeconds(5);
+
+  /** Parts of resources that are counted at most, of about 200 bytes each. */
+  private static final int PARTS_MAX = 10_000;
+
+  /** The rest after each step, and after each count, in multiples of the work. */
+  private static final int STEP_REST = 30;
+
+  private static final int COUNT_REST = 100;
+
+  /** The rest after a count for which the database had to read all values. */
+  private static final int READING_REST = 1_000;
+
+  private static final Duration COUNT_REST_MIN = Duration.ofSeconds(15);
+
+  private static final Duration COUNT_REST_MAX = Duration.ofHours(1);
+
+  /** Bytes of the values of one step, if they are about as large as those of the last one. */
+  private static final long STEP_BYTES = 32 << 20;
+
+  /** No position of a log. */
+  private static final long NONE = -1;
+
+  private static final Logger log = LoggerFactory.getLogger(ResourceSizes.class);
+
+  private final RevisionLog revisionLog;
+  private final KeyIndex index;
+  private final Executor readers;
+  private final ScheduledExecutorService timer;
+  private final AtomicBoolean running = new AtomicBoolean();
+  private volatile Sizes measured = new Sizes(Map.of(), 0);
+
+  // Of the count that runs; used by one thread at a time.
+  private Map<ByteString, Total> totals = new HashMap<>();
+  private ByteString next = ByteString.EMPTY;
+  private int keysMax = History.ROWS_MAX;
+  private long workedNanos;
+
+  private volatile long dueNanos = System.nanoTime();
+
+  /** The position of the log that the last count began at, if it ended well. */
+  private volatile long countedPosition = NONE;
+
+  /**
+   * Creates the count. The caller calls {@link #check} once a {@link #PERIOD}.
+   *
+   * @param readers may block on the database
+   */
+  public ResourceSizes(
+      RevisionLog revisionLog, KeyIndex index, Executor readers, ScheduledExecutorService timer) {
+    this.revisionLog = revisionLog;
+    this.index = index;
+    this.readers = readers;
+    this.timer = timer;
+  }
+
+  /** Keys with a common prefix, and the bytes of keys and newest values. */
+  record Total(long keys, long bytes) {
+    Total plus(Total other) {
+      return new Total(keys + other.keys, bytes + other.bytes);
+    }
+  }
+
+  /**
+   * What was counted.
+   *
+   * @param parts by prefix, such as {@code /registry/pods/default/}
+   * @param timeMillis when the count ended, since 1970; 0 before the first one
+   */
+  record Sizes(Map<ByteString, Total> parts, long timeMillis) {}
+
+  Sizes measured() {
+    return measured;
+  }
+
+  /** Starts a count if one is due. Never waits. */
+  public void check() {
+    boolean changed = index.view().position() != countedPosition;
+    if (changed && System.nanoTime() - dueNanos >= 0 && running.compareAndSet(false, true)) {
+      countedPosition = index.view().position();
+      continueOnReader();
+    }
+  }
+
+  private void continueOnReader() {
+    try {
+      readers.execute(this::step);
+    } catch (RejectedExecutionException e) {
+      running.set(false);
+    }
+  }
+
+  private void step() {
+    long began = System.nanoTime();
+    boolean more = false;
+    try {
+      more = count();
+      long took = System.nanoTime() - began;
+      workedNanos += took;
+      if (more) {
+        var _ = timer.schedule(this::continueOnReader, STEP_REST * took, TimeUnit.NANOSECONDS);
+      } else {
+        measured = new Sizes(Map.copyOf(totals), System.currentTimeMillis());
+      }
+    } catch (LogException | RejectedExecutionException e) {
+      log.atDebug().setCause(e).log("the sizes of resources are counted again later");
+      more = false;
+      workedNanos = 0; // a timeout says nothing about the work
+      countedPosition = NONE;
+    } finally {
+      if (!more) {
+        rest();
+        running.set(false);
+      }
+    }
+  }
+
+  /** Ends a count, also one that failed. */
+  private void rest() {
+    dueNanos = System.nanoTime() + restNanos(revisionLog.readsValuesForLengths(), workedNanos);
+    totals = new HashMap<>();
+    next = ByteString.EMPTY;
+    workedNanos = 0;
+  }
+
+  /** The rest after a count that worked so long. */
+  static long restNanos(boolean readsValues, long workedNanos) {
+    int times = readsValues ? READING_REST : COUNT_REST;
+    return Math.clamp(times * workedNanos, COUNT_REST_MIN.toNanos(), COUNT_REST_MAX.toNanos());
+  }
+
+  /** Counts some keys. Returns whether there are more. */
+  private boolean count() throws LogException {
+    int most = keysMax;
+    List<byte[]> keys = new ArrayList<>(most);
+    long[] ids = new long[most];
+    index
+        .view()
+        .forEachLive(
+            next.toByteArray(),
+            KeyRange.all().to(),
+            (entry, id) -> {
+              ids[keys.size()] = id;
+              keys.add(entry.key());
+              return keys.size() < most;
+            });
+    if (keys.isEmpty()) {
+      return false;
+    }
+    List<@Nullable BareRow> rows = revisionLog.bareRows(Arrays.copyOf(ids, keys.size()));
+    long bytes = 1;
+    for (int i = 0; i < keys.size(); i++) {
+      BareRow row = rows.get(i);
+      int valueBytes = row == null ? 0 : row.valueBytes();
+      add(UnsafeByteOperations.unsafeWrap(keys.get(i)), valueBytes);
+      bytes += valueBytes;
+    }
+    keysMax = Math.clamp(STEP_BYTES * keys.size() / bytes, 1, History.ROWS_MAX);
+    next = UnsafeByteOperations.unsafeWrap(keys.getLast()).concat(ByteString.copyFromUtf8("\0"));
+    return keys.size() == most;
+  }
+
+  private void add(ByteString key, int valueBytes) {
+    ByteString part = ResourceName.counted(key, totals.keySet(), PARTS_MAX);
+    totals.merge(part, new Total(1, key.size() + (long) valueBytes), Total::plus);
+  }
+}

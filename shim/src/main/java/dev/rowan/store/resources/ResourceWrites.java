@@ -1,0 +1,75 @@
+package dev.rowan.store.resources;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.store.apply.Change;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+
+/**
+ * Counts the changes of each resource, and of its parts. The sequencer's thread counts, the timer
+ * notes the counts for the rates, and any thread reads.
+ */
+public final class ResourceWrites {
+  /** Time between two notes. */
+  public static final Duration PERIOD = Duration.ofSeconds(10);
+
+  /** Notes of a minute. */
+  private static final int NOTES = 6;
+
+  /** Parts that are counted at most, of about 200 bytes each. */
+  private static final int PARTS_MAX = 10_000;
+
+  private final Map<ByteString, Count> parts = new ConcurrentHashMap<>();
+
+  /** The changes of one part. */
+  static final class Count {
+    private final AtomicLong writes = new AtomicLong();
+    private final long[] notes = new long[NOTES];
+    private int next;
+
+    /** Changes so far. */
+    long writes() {
+      return writes.get();
+    }
+
+    /** Changes a second, over the last minute. */
+    synchronized double rate() {
+      return (writes.get() - notes[next]) / (double) (NOTES * PERIOD.toSeconds());
+    }
+
+    private synchronized void note() {
+      notes[next] = writes.get();
+      next = (next + 1) % NOTES;
+    }
+  }
+
+  /** Counts the changes of a commit. */
+  public void committed(List<Change> changes) {
+    for (Change change : changes) {
+      count(change.kv().getKey());
+    }
+  }
+
+  private void count(ByteString key) {
+    ByteString part = ResourceName.counted(key, parts.keySet(), PARTS_MAX);
+    Count count = parts.get(part);
+    if (count == null) {
+      // The rest of the key must not stay in memory with its prefix.
+      count = parts.computeIfAbsent(ByteString.copyFrom(part.toByteArray()), _ -> new Count());
+    }
+    count.writes.lazySet(count.writes.get() + 1);
+  }
+
+  /** Notes the counts, once a {@link #PERIOD}. */
+  public void note() {
+    parts.values().forEach(Count::note);
+  }
+
+  void forEach(BiConsumer<ByteString, Count> visitor) {
+    parts.forEach(visitor);
+  }
+}

@@ -1,0 +1,136 @@
+package dev.rowan.store.watch;
+
+import dev.rowan.dialects.LogException;
+import dev.rowan.store.apply.AnswerRows;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends an unsynced watcher the events up to the revision of a view, until its stream has no room.
+ * Runs on a reader's thread, because it may read values from the database.
+ */
+final class CatchUp implements Runnable {
+  private static final Logger log = LoggerFactory.getLogger(CatchUp.class);
+
+  /** Revisions that are searched at once. This limits the memory for one watcher. */
+  private static final long WINDOW_REVISIONS = 10_000;
+
+  /** Revisions whose rows are read at once: about 25 MB if all values have the greatest size. */
+  private static final int READ_REVISIONS = 8;
+
+  private final WatchedStore store;
+  private final Watcher watcher;
+  private final KeyIndexView view;
+  private final Consumer<End> ended;
+  private long next;
+  private long tooLargeRevision;
+
+  /**
+   * How a run ended.
+   *
+   * @param sentRevision the revision up to which all events were sent
+   * @param tooLargeRevision the next revision with events if they can never be sent, or else 0
+   */
+  record End(long sentRevision, long tooLargeRevision) {}
+
+  /** Creates a task for one run. */
+  CatchUp(WatchedStore store, Watcher watcher, KeyIndexView view, Consumer<End> ended) {
+    this.store = store;
+    this.watcher = watcher;
+    this.view = view;
+    this.ended = ended;
+    this.next = watcher.nextRevision();
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (next <= view.revision() && !watcher.closed() && watcher.stream().ready()) {
+        long through = Math.min(view.revision(), next + WINDOW_REVISIONS - 1);
+        if (!send(MissedEvents.find(view, watcher, next, through))) {
+          break;
+        }
+        next = through + 1;
+      }
+    } catch (LogException e) {
+      log.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot read the events that a watcher missed; retrying");
+      pause();
+    } catch (RuntimeException e) {
+      log.atError().setCause(e).log("a task of the watch hub failed");
+      store.metrics().backgroundFailed("watch-hub");
+      pause();
+    } finally {
+      ended.accept(new End(next - 1, tooLargeRevision));
+    }
+  }
+
+  /** Returns false if the stream has no room for all events, or if some cannot be read. */
+  private boolean send(MissedEvents missed) throws LogException {
+    int readRevisions = READ_REVISIONS;
+    int from = 0;
+    while (from < missed.size()) {
+      try {
+        int to = watcher.stream().ready() ? sendBurst(missed, from, readRevisions) : from;
+        if (to == from) {
+          return false;
+        }
+        from = to;
+      } catch (AnswerRows.NoMemory e) {
+        if (e.temporary()) {
+          pause();
+          return false;
+        }
+        if (readRevisions == 1) {
+          tooLargeRevision = missed.revisionBefore(from + 1);
+          return false;
+        }
+        readRevisions = 1;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Sends whole revisions until a burst is full, or a single revision if {@code readRevisions} is
+   * 1. Returns the index after the last event that was sent.
+   */
+  private int sendBurst(MissedEvents missed, int from, int readRevisions) throws LogException {
+    try (AnswerRows rows = new AnswerRows(store.values(), () -> {}, store.eventBytesMax())) {
+      List<EncodedEvent> events = new ArrayList<>();
+      int at = from;
+      long bytes = 0;
+      do {
+        int to = missed.endOf(at, readRevisions);
+        List<EncodedEvent> more = missed.encode(at, to, rows);
+        if (more == null) {
+          break; // A compaction deleted rows. The events before them can still be sent.
+        }
+        events.addAll(more);
+        bytes += more.stream().mapToLong(event -> event.bytes.length).sum();
+        at = to;
+      } while (readRevisions > 1 && at < missed.size() && bytes < WatchStream.BURST_BYTES);
+      byte[] header = store.header(view.revision());
+      if (at == from || !watcher.stream().send(watcher, _ -> header, events)) {
+        return from;
+      }
+      store.metrics().eventsSent(events.size());
+      next = missed.revisionBefore(at) + 1;
+      return at;
+    }
+  }
+
+  private static void pause() {
+    try {
+      TimeUnit.MILLISECONDS.sleep(50);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

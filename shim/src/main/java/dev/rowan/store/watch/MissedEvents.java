@@ -1,0 +1,138 @@
+package dev.rowan.store.watch;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.AnswerRows;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that a watcher missed between two revisions. They are found in the key index, so the
+ * cost depends on the changes in the watcher's range and not on the length of the log. Their values
+ * come from the value cache or the database.
+ */
+final class MissedEvents {
+  private final KeyIndexView view;
+  private final Watcher watcher;
+  private final List<Found> found = new ArrayList<>();
+
+  /** A change in the index; {@code previousId} is 0 if there is no previous value to show. */
+  private record Found(long id, KeyEntry entry, boolean deletion, long previousId) {}
+
+  private MissedEvents(KeyIndexView view, Watcher watcher) {
+    this.view = view;
+    this.watcher = watcher;
+  }
+
+  /** Finds the events of the revisions {@code from} to {@code through}, both included. */
+  static MissedEvents find(KeyIndexView view, Watcher watcher, long from, long through) {
+    MissedEvents missed = new MissedEvents(view, watcher);
+    missed.find(from, through);
+    return missed;
+  }
+
+  private void find(long from, long through) {
+    view.changes(
+        watcher.range().from(),
+        watcher.range().to(),
+        from,
+        through,
+        (entry, id, deletion, previousId) -> {
+          if (deletion ? watcher.options().deletions() : watcher.options().puts()) {
+            found.add(new Found(id, entry, deletion, previousId));
+          }
+        });
+    found.sort((a, b) -> Long.compare(a.id, b.id));
+  }
+
+  int size() {
+    return found.size();
+  }
+
+  /** The rows that the events need: one for each put, and one for each previous value. */
+  private long[] ids(int from, int to) {
+    long[] ids = new long[2 * (to - from)];
+    int n = 0;
+    for (Found change : found.subList(from, to)) {
+      if (!change.deletion) {
+        ids[n++] = change.id;
+      }
+      if (wantsPrevious(change)) {
+        ids[n++] = change.previousId;
+      }
+    }
+    return Arrays.copyOf(ids, n);
+  }
+
+  /** A previous value that is compacted is left out (W-8). */
+  private boolean wantsPrevious(Found change) {
+    return watcher.options().previous()
+        && change.previousId != 0
+        && RowId.revision(change.id) - 1 >= view.compactRevision();
+  }
+
+  /**
+   * The index after the next revisions, {@code revisionsMax} of them at most. The events of a
+   * revision stay together (W-10).
+   */
+  int endOf(int from, int revisionsMax) {
+    int revisions = 0;
+    int at = from;
+    while (at < found.size()) {
+      long revision = RowId.revision(found.get(at).id);
+      if (revisions++ == revisionsMax) {
+        return at;
+      }
+      while (at < found.size() && RowId.revision(found.get(at).id) == revision) {
+        at++;
+      }
+    }
+    return at;
+  }
+
+  long revisionBefore(int index) {
+    return RowId.revision(found.get(index - 1).id);
+  }
+
+  /** Encodes events, or returns null if their rows are not all in memory or too large. */
+  @Nullable List<EncodedEvent> encodeCached(int from, int to, ValueCache values) {
+    long[] ids = ids(from, to);
+    @Nullable KeyValue[] rows = values.cached(ids);
+    boolean large = ValueCache.heapBytes(rows) > WatchStream.BURST_BYTES;
+    return Arrays.asList(rows).contains(null) || large ? null : encode(from, to, rows);
+  }
+
+  /** Encodes events, or returns null if a compaction has deleted one of their rows. */
+  @Nullable List<EncodedEvent> encode(int from, int to, AnswerRows values) throws LogException {
+    @Nullable KeyValue[] rows = values.read(ids(from, to));
+    return Arrays.asList(rows).contains(null) ? null : encode(from, to, rows);
+  }
+
+  private List<EncodedEvent> encode(int from, int to, @Nullable KeyValue[] rows) {
+    List<EncodedEvent> events = new ArrayList<>(to - from);
+    int next = 0;
+    for (Found change : found.subList(from, to)) {
+      KeyValue kv = change.deletion ? tombstone(change) : rows[next++];
+      KeyValue previous = wantsPrevious(change) ? rows[next++] : null;
+      if (kv != null) {
+        events.add(EventEncoder.event(new Change(change.id, kv, change.previousId), previous));
+      }
+    }
+    return events;
+  }
+
+  private static KeyValue tombstone(Found change) {
+    return KeyValue.newBuilder()
+        .setKey(UnsafeByteOperations.unsafeWrap(change.entry.key()))
+        .setModRevision(RowId.revision(change.id))
+        .build();
+  }
+}

@@ -1,0 +1,74 @@
+package dev.rowan.store.watch;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Sends progress notifications: responses without events, which promise that all events up to their
+ * revision were sent. Belongs to the hub's thread.
+ */
+final class ProgressNotifier {
+  private final WatchedStore store;
+  private final SyncedWatchers synced;
+  private final long intervalNanos;
+  private final PriorityQueue<WatchStream> streams =
+      new PriorityQueue<>(Comparator.comparingLong(WatchStream::nextProgressNanos));
+
+  ProgressNotifier(WatchedStore store, SyncedWatchers synced, Duration interval) {
+    this.store = store;
+    this.synced = synced;
+    this.intervalNanos = interval.toNanos();
+  }
+
+  /** Schedules the next notifications of a stream, up to a tenth late as in etcd (W-14). */
+  void schedule(WatchStream stream) {
+    long jitter = ThreadLocalRandom.current().nextLong(intervalNanos / 10 + 1);
+    stream.setNextProgressNanos(System.nanoTime() + intervalNanos + jitter);
+    streams.add(stream);
+  }
+
+  void remove(WatchStream stream) {
+    streams.remove(stream);
+  }
+
+  long nanosUntilNext() {
+    WatchStream next = streams.peek();
+    return next == null
+        ? Long.MAX_VALUE
+        : Math.max(0, next.nextProgressNanos() - System.nanoTime());
+  }
+
+  /** Notifies the synced watchers that received nothing for an interval. */
+  void notifyWatchers(long now) {
+    WatchStream stream = streams.peek();
+    while (stream != null && stream.nextProgressNanos() - now <= 0) {
+      streams.remove();
+      for (Watcher watcher : stream.watchers().values()) {
+        if (watcher.options().progress() && watcher.idle() && synced.upToDate(watcher)) {
+          notifyWatcher(watcher);
+        }
+        watcher.setIdle(true);
+      }
+      schedule(stream);
+      stream = streams.peek();
+    }
+  }
+
+  private void notifyWatcher(Watcher watcher) {
+    if (watcher.stream().ready()) {
+      byte[] header = store.header(synced.view().revision());
+      watcher.stream().sendProgress(watcher, header);
+    }
+  }
+
+  /** Answers a client's progress request if all watchers of its stream are synced (W-15). */
+  void answer(WatchStream stream) {
+    if (!stream.watchers().isEmpty()
+        && stream.ready()
+        && stream.watchers().values().stream().allMatch(synced::upToDate)) {
+      stream.sendProgress(store.identity().header(synced.view().revision()));
+    }
+  }
+}

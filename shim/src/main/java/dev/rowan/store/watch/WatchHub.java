@@ -1,0 +1,165 @@
+package dev.rowan.store.watch;
+
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.commit.CommitListener;
+import dev.rowan.store.index.KeyIndexView;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends every watcher each event of its range exactly once, in revision order, and all events of a
+ * revision together.
+ *
+ * <p>One thread, {@code rowan-hub}, owns all streams and watchers. Commits and clients' requests
+ * wait for it in one queue, so that a progress notification never overtakes an event.
+ *
+ * <p>A synced watcher is sent each commit by {@link EventDelivery}. A watcher that starts in the
+ * past, or whose stream has no room, is unsynced: {@link UnsyncedWatchers} lets it catch up from
+ * the key index. Until then it costs no memory but its next revision.
+ *
+ * <pre>
+ * commit 12: a, b   the watcher of a is sent 12; the stream of the watcher of b has no room:
+ *                   unsynced, next revision 12
+ * commit 13: b      nothing is sent to it, and nothing is kept for it
+ * room again        12 and 13 of b are found in the index and sent: synced
+ * </pre>
+ */
+public final class WatchHub implements CommitListener, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(WatchHub.class);
+
+  /** Bytes of changes in the queue. Watchers read later changes from the log. */
+  private static final long QUEUED_BYTES_MAX = 64L << 20;
+
+  /** Memory of a change, except its key and value. */
+  private static final int CHANGE_BYTES = 128;
+
+  /** Interval between checks of all unsynced watchers. */
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+  private final AtomicLong queuedBytes = new AtomicLong();
+  private final AtomicLong queuedEvents = new AtomicLong();
+
+  private final WatchedStore store;
+  private final Consumer<Throwable> fatal;
+  private final UnsyncedWatchers unsynced;
+  private final EventDelivery delivery;
+  private final ProgressNotifier progress;
+  private final WatchStreams streams;
+  private final Thread thread;
+
+  private long checkedNanos = System.nanoTime();
+  private volatile WatcherCounts counts = WatcherCounts.NONE;
+  private volatile boolean stopping;
+
+  /**
+   * Creates a hub that is not started yet.
+   *
+   * @param readers read from the database what unsynced watchers need
+   * @param progressInterval interval between progress notifications (W-14)
+   * @param fatal receives an error after which the hub cannot continue
+   */
+  public WatchHub(
+      WatchedStore store, Executor readers, Duration progressInterval, Consumer<Throwable> fatal) {
+    this.store = store;
+    this.fatal = fatal;
+    SyncedWatchers synced = new SyncedWatchers(store.index().view());
+    this.unsynced = new UnsyncedWatchers(store, synced, readers, tasks::add);
+    this.delivery = new EventDelivery(store, synced, unsynced);
+    this.progress = new ProgressNotifier(store, synced, progressInterval);
+    this.streams = new WatchStreams(store, synced, unsynced, progress);
+    this.thread = Thread.ofPlatform().name("rowan-hub").unstarted(this::run);
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** Streams and watchers at the last check. Any thread. */
+  public WatcherCounts counts() {
+    return counts;
+  }
+
+  /** Committed changes that wait in the queue. Any thread. */
+  public long queuedEvents() {
+    return queuedEvents.get();
+  }
+
+  @Override
+  public void committed(KeyIndexView view, List<Change> changes) {
+    long bytes = 0;
+    for (Change change : changes) {
+      bytes += CHANGE_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+    }
+    if (queuedBytes.get() + bytes > QUEUED_BYTES_MAX) {
+      reloaded(view);
+      return;
+    }
+    long size = bytes;
+    queuedBytes.addAndGet(size);
+    queuedEvents.addAndGet(changes.size());
+    tasks.add(() -> {
+      queuedBytes.addAndGet(-size);
+      queuedEvents.addAndGet(-changes.size());
+      delivery.deliver(view, changes);
+    });
+  }
+
+  /** Lets all watchers catch up from the log. */
+  @Override
+  public void reloaded(KeyIndexView view) {
+    tasks.add(() -> delivery.skip(view));
+  }
+
+  /** Runs a task on the hub's thread, after the commits that are in the queue. */
+  public void execute(Consumer<WatchStreams> task) {
+    tasks.add(() -> task.accept(streams));
+  }
+
+  private void run() {
+    while (!stopping) {
+      try {
+        long waitNanos = Math.min(progress.nanosUntilNext(), CHECK_INTERVAL_NANOS);
+        Runnable task = tasks.poll(waitNanos, TimeUnit.NANOSECONDS);
+        if (task != null) {
+          task.run();
+        }
+        long now = System.nanoTime();
+        progress.notifyWatchers(now);
+        if (now - checkedNanos >= CHECK_INTERVAL_NANOS) {
+          checkedNanos = now;
+          check();
+        }
+      } catch (InterruptedException e) {
+        // close() interrupts the thread.
+      } catch (RuntimeException e) {
+        log.atError().setCause(e).log("a task of the watch hub failed");
+        store.metrics().backgroundFailed("watch-hub");
+      } catch (Error e) {
+        fatal.accept(e);
+        throw e;
+      }
+    }
+    streams.stop();
+  }
+
+  /** Retries what failed or found no reader, and finds watchers that a compaction overtook. */
+  private void check() {
+    unsynced.catchUpAll();
+    counts = streams.count();
+  }
+
+  /** Ends all streams with an error on which clients reconnect. */
+  @Override
+  public void close() {
+    stopping = true;
+    thread.interrupt();
+  }
+}

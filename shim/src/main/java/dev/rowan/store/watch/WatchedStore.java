@@ -1,0 +1,25 @@
+package dev.rowan.store.watch;
+
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.store.apply.AnswerRows;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.telemetry.metrics.Metrics;
+
+/**
+ * The store whose changes are watched, with what responses need of it. Safe for any thread.
+ *
+ * @param eventBytesMax memory for the values of one revision's events
+ */
+public record WatchedStore(
+    Identity identity, KeyIndex index, ValueCache values, Metrics metrics, long eventBytesMax) {
+  /** Gives events half the memory of other answers, because encoding copies their values. */
+  public WatchedStore(Identity identity, KeyIndex index, ValueCache values, Metrics metrics) {
+    this(identity, index, values, metrics, AnswerRows.BYTES_MAX / 2);
+  }
+
+  /** The encoded header of a response. */
+  byte[] header(long revision) {
+    return EventEncoder.header(identity.header(revision));
+  }
+}

@@ -1,0 +1,172 @@
+package dev.rowan.telemetry.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.FileAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.joran.spi.ConsoleTarget;
+import ch.qos.logback.core.spi.FilterReply;
+import dev.rowan.base.etcd.StartException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.logging.Handler;
+import java.util.logging.LogManager;
+import java.util.logging.LogRecord;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
+
+/** Configures logback in code. Reading a configuration file would make the start a tenth longer. */
+public final class Logging {
+  /** Marks the last line of a process that ends itself. slf4j has no such level. */
+  public static final Marker FATAL = MarkerFactory.getMarker("FATAL");
+
+  private static final List<String> THIRD_PARTIES =
+      List.of(
+          "io.grpc",
+          "io.netty",
+          "org.apache.ratis",
+          "org.flywaydb",
+          "org.mariadb",
+          "org.postgresql");
+
+  /**
+   * Loggers whose warnings any client can cause, or that repeat others. The first logs a stack
+   * trace for each message that is too large. The second warns of each connection to a unix socket,
+   * because gRPC sets a TCP option on it. The third warns of each lost database connection; Rowan
+   * logs the outage itself.
+   */
+  private static final List<String> LOUD =
+      List.of(
+          "io.grpc.netty.NettyServerStream",
+          "io.netty.bootstrap.ServerBootstrap",
+          "com.zaxxer.hikari");
+
+  private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
+
+  private Logging() {}
+
+  public static void configure(LogConfig log) throws StartException {
+    CONTEXT.reset();
+    Logger root = CONTEXT.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    root.setLevel(level(log.level()));
+    boolean fatalOnly = log.level().compareTo(LogConfig.Level.ERROR) > 0;
+    for (String output : log.outputs()) {
+      root.addAppender(appender(output, log.json(), fatalOnly));
+    }
+    for (String name : THIRD_PARTIES) {
+      CONTEXT.getLogger(name).setLevel(fewer(root.getLevel(), Level.WARN));
+    }
+    for (String name : LOUD) {
+      CONTEXT.getLogger(name).setLevel(Level.ERROR);
+    }
+    bridgeJavaLogging();
+  }
+
+  private static Level fewer(Level one, Level other) {
+    return one.isGreaterOrEqual(other) ? one : other;
+  }
+
+  /** Flushes and closes the outputs. Later lines are lost. */
+  public static void close() {
+    CONTEXT.stop();
+  }
+
+  static boolean isFatal(ILoggingEvent event) {
+    List<Marker> markers = event.getMarkerList();
+    return markers != null && markers.contains(FATAL);
+  }
+
+  private static Level level(LogConfig.Level level) {
+    return switch (level) {
+      case DEBUG -> Level.DEBUG;
+      case INFO -> Level.INFO;
+      case WARN -> Level.WARN;
+      case ERROR, PANIC, FATAL -> Level.ERROR;
+    };
+  }
+
+  private static OutputStreamAppender<ILoggingEvent> appender(
+      String output, boolean json, boolean fatalOnly) throws StartException {
+    OutputStreamAppender<ILoggingEvent> appender =
+        switch (output) {
+          case "stderr" -> console(ConsoleTarget.SystemErr);
+          case "stdout" -> console(ConsoleTarget.SystemOut);
+          default -> file(output);
+        };
+    var lines = new LogLines(json);
+    lines.setContext(CONTEXT);
+    lines.start();
+    appender.setName(output);
+    appender.setContext(CONTEXT);
+    appender.setEncoder(lines);
+    if (fatalOnly) {
+      appender.addFilter(new FatalOnly());
+    }
+    appender.start();
+    return appender;
+  }
+
+  private static OutputStreamAppender<ILoggingEvent> console(ConsoleTarget target) {
+    var console = new ConsoleAppender<ILoggingEvent>();
+    console.setTarget(target.getName());
+    return console;
+  }
+
+  private static OutputStreamAppender<ILoggingEvent> file(String output) throws StartException {
+    try {
+      Files.newOutputStream(Path.of(output), StandardOpenOption.CREATE, StandardOpenOption.APPEND)
+          .close();
+    } catch (IOException | RuntimeException e) {
+      throw new StartException("cannot write the log to " + output + ": " + e, e);
+    }
+    var file = new FileAppender<ILoggingEvent>();
+    file.setFile(output);
+    return file;
+  }
+
+  /** gRPC and PostgreSQL's driver use java.util.logging. */
+  private static void bridgeJavaLogging() {
+    LogManager.getLogManager().reset();
+    java.util.logging.Logger root = java.util.logging.Logger.getLogger("");
+    root.setLevel(java.util.logging.Level.WARNING);
+    root.addHandler(new JavaLoggingHandler());
+  }
+
+  private static final class FatalOnly extends Filter<ILoggingEvent> {
+    @Override
+    public FilterReply decide(ILoggingEvent event) {
+      return isFatal(event) ? FilterReply.NEUTRAL : FilterReply.DENY;
+    }
+  }
+
+  private static final class JavaLoggingHandler extends Handler {
+    @Override
+    public void publish(LogRecord record) {
+      String name = record.getLoggerName();
+      org.slf4j.Logger logger = CONTEXT.getLogger(name == null || name.isEmpty() ? "jul" : name);
+      boolean severe = record.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue();
+      logger
+          .atLevel(severe ? org.slf4j.event.Level.ERROR : org.slf4j.event.Level.WARN)
+          .setCause(record.getThrown())
+          .log(String.valueOf(record.getMessage()));
+    }
+
+    @Override
+    public void flush() {
+      // The appenders flush each line.
+    }
+
+    @Override
+    public void close() {
+      // Logging.close() does.
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package dev.rowan.telemetry.metrics;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Status;
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import java.util.Arrays;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/** The counts of one method's calls. Safe for any thread. */
+final class MethodCalls {
+  /** The status codes as Go's library names them, in the order of their numbers. */
+  private static final String[] CODES = {
+    "OK",
+    "Canceled",
+    "Unknown",
+    "InvalidArgument",
+    "DeadlineExceeded",
+    "NotFound",
+    "AlreadyExists",
+    "PermissionDenied",
+    "ResourceExhausted",
+    "FailedPrecondition",
+    "Aborted",
+    "OutOfRange",
+    "Unimplemented",
+    "Internal",
+    "Unavailable",
+    "DataLoss",
+    "Unauthenticated"
+  };
+
+  private final String[] labels;
+  private final boolean unary;
+  private final LongAdder started = new LongAdder();
+  private final LongAdder[] ended = new LongAdder[CODES.length];
+  private final LongAdder received = new LongAdder();
+  private final LongAdder sent = new LongAdder();
+  private final @Nullable DistributionDataPoint duration;
+  private final @Nullable DistributionDataPoint handling;
+  private final @Nullable DistributionDataPoint ownSuccesses;
+
+  /**
+   * Creates the counts of a method.
+   *
+   * @param durations times of methods with one request and one reply
+   * @param handling times of all methods, or null
+   * @param ownSuccesses times of this method's successful calls alone, or null
+   */
+  MethodCalls(
+      MethodDescriptor<?, ?> method,
+      Histogram durations,
+      @Nullable Histogram handling,
+      @Nullable DistributionDataPoint ownSuccesses) {
+    String name = method.getFullMethodName();
+    labels =
+        new String[] {
+          type(method.getType()),
+          String.valueOf(method.getServiceName()),
+          String.valueOf(method.getBareMethodName())
+        };
+    unary = method.getType() == MethodType.UNARY;
+    Arrays.setAll(ended, code -> new LongAdder());
+    duration = unary ? durations.labelValues(name) : null;
+    this.handling = handling == null ? null : handling.labelValues(labels);
+    this.ownSuccesses = ownSuccesses;
+  }
+
+  private static String type(MethodType type) {
+    return switch (type) {
+      case UNARY, UNKNOWN -> "unary";
+      case CLIENT_STREAMING -> "client_stream";
+      case SERVER_STREAMING -> "server_stream";
+      case BIDI_STREAMING -> "bidi_stream";
+    };
+  }
+
+  /** The name of a status code in Go's library. */
+  static String name(Status.Code code) {
+    return CODES[code.value()];
+  }
+
+  /** Whether its calls have one request and one reply. */
+  boolean unary() {
+    return unary;
+  }
+
+  void began() {
+    started.increment();
+  }
+
+  void messageReceived() {
+    if (!unary) {
+      received.increment();
+    }
+  }
+
+  void messageSent() {
+    if (!unary) {
+      sent.increment();
+    }
+  }
+
+  void ended(Status.Code code, double seconds) {
+    ended[code.value()].increment();
+    if (duration != null) {
+      duration.observe(seconds);
+    }
+    if (handling != null) {
+      handling.observe(seconds);
+    }
+    if (ownSuccesses != null && code == Status.Code.OK) {
+      ownSuccesses.observe(seconds);
+    }
+  }
+
+  /** The method's type, service and name. */
+  String[] labels() {
+    return labels;
+  }
+
+  long started() {
+    return started.sum();
+  }
+
+  long received() {
+    return unary ? started.sum() : received.sum();
+  }
+
+  long sent() {
+    return unary ? Arrays.stream(ended).mapToLong(LongAdder::sum).sum() : sent.sum();
+  }
+
+  long ended(Status.Code code) {
+    return ended[code.value()].sum();
+  }
+
+  /** Exports the completed calls by status code, including codes that never occurred. */
+  void handled(CounterWithCallback.Callback count) {
+    for (int code = 0; code < CODES.length; code++) {
+      count.call((double) ended[code].sum(), labels[0], labels[1], labels[2], CODES[code]);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.rowan.telemetry.metrics;
+
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleSupplier;
+
+/** Registers metrics. A metric that etcd has too gets both names. */
+record Registrar(PrometheusRegistry registry) {
+  /** Registers a count that starts at 0. */
+  LongAdder counter(String help, String... names) {
+    var count = new LongAdder();
+    counter(help, count::sum, names);
+    return count;
+  }
+
+  /** Registers a value that only grows. It is read at each scrape. */
+  void counter(String help, DoubleSupplier value, String... names) {
+    for (String name : names) {
+      CounterWithCallback.builder()
+          .name(name)
+          .help(help)
+          .callback(counter -> counter.call(value.getAsDouble()))
+          .register(registry);
+    }
+  }
+
+  /** Registers a value that is read at each scrape. */
+  void gauge(String help, DoubleSupplier value, String... names) {
+    for (String name : names) {
+      GaugeWithCallback.builder()
+          .name(name)
+          .help(help)
+          .callback(gauge -> gauge.call(value.getAsDouble()))
+          .register(registry);
+    }
+  }
+
+  /** Registers a text, as the label of a gauge that is always 1. */
+  void info(String name, String help, String label, String value) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .labelNames(label)
+        .callback(gauge -> gauge.call(1, value))
+        .register(registry);
+  }
+
+  DistributionDataPoint histogram(String name, String help, double[] bounds) {
+    return Histogram.builder()
+        .name(name)
+        .help(help)
+        .classicOnly()
+        .classicUpperBounds(bounds)
+        .withoutExemplars()
+        .register(registry);
+  }
+}

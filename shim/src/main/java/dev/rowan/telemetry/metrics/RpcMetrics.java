@@ -1,0 +1,223 @@
+package dev.rowan.telemetry.metrics;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts gRPC calls, their messages, bytes and times, under the names of etcd's gRPC library, and
+ * reports slow ones to {@link SlowWork}.
+ *
+ * <p>A call costs a lookup of its method, and an addition when it begins, when it ends and for each
+ * message. Nothing takes a lock. Messages of methods with one request and one answer are not
+ * counted on their own. As in etcd, each call that began is a message received, and each that
+ * ended, even with an error, is a message sent. Safe for any thread.
+ */
+public final class RpcMetrics implements CallTracers {
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private static final String[] LABELS = {"grpc_type", "grpc_service", "grpc_method"};
+
+  /** Bounds of {@code grpc_server_handling_seconds}. The Go library's default. */
+  private static final double[] HANDLING_SECONDS = {
+    .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10
+  };
+
+  private final PrometheusRegistry registry;
+  private final SlowWork slow;
+  private final Map<String, MethodCalls> methods = new ConcurrentHashMap<>();
+
+  /** Methods whose times etcd exports as separate metrics. */
+  private final Map<String, DistributionDataPoint> apart;
+
+  private final Histogram durations;
+  private final LongAdder unknownCalls;
+  private final LongAdder receivedBytes;
+  private final LongAdder sentBytes;
+  private @Nullable Histogram handling;
+
+  RpcMetrics(Registrar register, SlowWork slow) {
+    this.registry = register.registry();
+    this.slow = slow;
+    durations =
+        Histogram.builder()
+            .name("rowan_grpc_request_duration_seconds")
+            .help("Time of a call, except streams.")
+            .labelNames("method")
+            .classicOnly()
+            .classicUpperBounds(Metrics.SECONDS)
+            .withoutExemplars()
+            .register(registry);
+    unknownCalls =
+        register.counter("Calls to unknown methods.", "rowan_grpc_unknown_methods_total");
+    receivedBytes =
+        register.counter(
+            "Bytes of messages from clients.", "etcd_network_client_grpc_received_bytes_total");
+    sentBytes =
+        register.counter(
+            "Bytes of messages to clients.", "etcd_network_client_grpc_sent_bytes_total");
+    apart = apart(register);
+    counter("grpc_server_started_total", "Calls started.", MethodCalls::started);
+    counter("grpc_server_msg_received_total", "Messages from clients.", MethodCalls::received);
+    counter("grpc_server_msg_sent_total", "Messages to clients.", MethodCalls::sent);
+    CounterWithCallback.builder()
+        .name("grpc_server_handled_total")
+        .help("Calls completed, by status code.")
+        .labelNames("grpc_type", "grpc_service", "grpc_method", "grpc_code")
+        .callback(count -> methods.values().forEach(method -> method.handled(count)))
+        .register(registry);
+  }
+
+  private static Map<String, DistributionDataPoint> apart(Registrar register) {
+    return Map.of(
+        "etcdserverpb.Maintenance/Snapshot",
+        register.histogram(
+            "etcd_disk_backend_snapshot_duration_seconds",
+            "Time of a snapshot until the client has it.",
+            Metrics.doubling(0.01, 17)),
+        "etcdserverpb.Maintenance/Hash",
+        register.histogram(
+            "etcd_mvcc_hash_duration_seconds", "Time of a Hash call.", Metrics.doubling(0.01, 15)),
+        "etcdserverpb.Maintenance/HashKV",
+        register.histogram(
+            "etcd_mvcc_hash_rev_duration_seconds",
+            "Time of a HashKV call.",
+            Metrics.doubling(0.01, 15)));
+  }
+
+  private void counter(String name, String help, ToLongFunction<MethodCalls> value) {
+    CounterWithCallback.builder()
+        .name(name)
+        .help(help)
+        .labelNames(LABELS)
+        .callback(count ->
+            methods
+                .values()
+                .forEach(calls -> count.call((double) value.applyAsLong(calls), calls.labels())))
+        .register(registry);
+  }
+
+  /** Adds etcd's histogram of the times of all calls. Called before {@link #expect}. */
+  public void enableExtensive() {
+    handling =
+        Histogram.builder()
+            .name("grpc_server_handling_seconds")
+            .help("Time of a call.")
+            .labelNames(LABELS)
+            .classicOnly()
+            .classicUpperBounds(HANDLING_SECONDS)
+            .withoutExemplars()
+            .register(registry);
+  }
+
+  @Override
+  public void expect(List<ServerServiceDefinition> services) {
+    for (ServerServiceDefinition service : services) {
+      for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+        MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
+        methods.computeIfAbsent(
+            descriptor.getFullMethodName(),
+            name -> new MethodCalls(descriptor, durations, handling, apart.get(name)));
+      }
+    }
+  }
+
+  @Override
+  public List<ServerStreamTracer.Factory> factories() {
+    return List.of(
+        new ServerStreamTracer.Factory() {
+          @Override
+          public ServerStreamTracer newServerStreamTracer(String name, Metadata headers) {
+            return begin(name);
+          }
+        });
+  }
+
+  private ServerStreamTracer begin(String name) {
+    MethodCalls method = methods.get(name);
+    if (method == null) {
+      unknownCalls.increment();
+      return new ServerStreamTracer() {};
+    }
+    method.began();
+    return new Call(method);
+  }
+
+  /** Successful calls of a method. */
+  long succeeded(String fullMethodName) {
+    MethodCalls method = methods.get(fullMethodName);
+    return method == null ? 0 : method.ended(Status.Code.OK);
+  }
+
+  /**
+   * The code that Go's library would count. A client that lost its connection cancelled its calls
+   * there. In Java they end as unavailable, which would look like failures of the server.
+   */
+  private static Status.Code code(Status status) {
+    boolean lost =
+        status.getCode() == Status.Code.UNAVAILABLE
+            && !String.valueOf(status.getDescription()).startsWith("etcdserver: ");
+    return lost ? Status.Code.CANCELLED : status.getCode();
+  }
+
+  private final class Call extends ServerStreamTracer {
+    private final MethodCalls method;
+    private final long startNanos = System.nanoTime();
+    private Attributes attributes = Attributes.EMPTY;
+    private long requestBytes;
+    private long responseBytes;
+
+    Call(MethodCalls method) {
+      this.method = method;
+    }
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+      attributes = call.getAttributes();
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+      requestBytes = wireBytes;
+      receivedBytes.add(Math.max(0, wireBytes));
+      method.messageReceived();
+    }
+
+    @Override
+    public void outboundMessageSent(int number, long wireBytes, long uncompressedBytes) {
+      responseBytes = wireBytes;
+      sentBytes.add(Math.max(0, wireBytes));
+      method.messageSent();
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+      long nanos = System.nanoTime() - startNanos;
+      method.ended(code(status), nanos / NANOS_PER_SECOND);
+      if (slow.isSlowCall(nanos) && method.unary()) {
+        slow.tellCall(
+            "/" + method.labels()[1] + "/" + method.labels()[2],
+            status.getCode(),
+            nanos,
+            attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+            requestBytes,
+            responseBytes);
+      }
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package dev.rowan.telemetry.metrics;
+
+import dev.rowan.base.etcd.Throttle;
+import io.grpc.Status;
+import java.math.BigDecimal;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * Logs slow calls and commits in etcd's words, with at most one line a second for each kind. The
+ * next line says how many were left out. Safe for any thread.
+ */
+final class SlowWork {
+  private static final Logger log = LoggerFactory.getLogger(SlowWork.class);
+
+  /** Minimum time between two lines of a kind. */
+  static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
+
+  /** Decimal places of a number of nanoseconds, written in seconds. */
+  private static final int SECONDS_SCALE = 9;
+
+  private static final int MILLIS_SCALE = 6;
+
+  private final long callNanos;
+  private final long applyNanos;
+  private final Lines calls;
+  private final Lines applies;
+
+  /**
+   * Logs work that takes longer than a limit.
+   *
+   * @param call --warning-unary-request-duration
+   * @param apply --warning-apply-duration
+   */
+  SlowWork(Duration call, Duration apply, LongSupplier nanoTime) {
+    callNanos = call.toNanos();
+    applyNanos = apply.toNanos();
+    calls = new Lines(nanoTime);
+    applies = new Lines(nanoTime);
+  }
+
+  /** Limits the lines of one kind. */
+  private static final class Lines {
+    private final Throttle throttle;
+    private final AtomicLong leftOut = new AtomicLong();
+
+    Lines(LongSupplier nanoTime) {
+      throttle = new Throttle(PAUSE, nanoTime);
+    }
+
+    /** Starts a line, or returns null if the last one is too recent. */
+    @Nullable LoggingEventBuilder next() {
+      if (!throttle.passes()) {
+        leftOut.incrementAndGet();
+        return null;
+      }
+      return log.atWarn().addKeyValue("left out", leftOut.getAndSet(0));
+    }
+  }
+
+  boolean isSlowCall(long nanos) {
+    return nanos > callNanos;
+  }
+
+  boolean isSlowCommit(long nanos) {
+    return nanos > applyNanos;
+  }
+
+  /**
+   * Logs a slow call, without keys and values.
+   *
+   * @param method its path, such as /etcdserverpb.KV/Put
+   * @param remote the client's address, if known
+   * @param requestBytes -1 if unknown
+   */
+  void tellCall(
+      String method,
+      Status.Code code,
+      long nanos,
+      @Nullable SocketAddress remote,
+      long requestBytes,
+      long responseBytes) {
+    LoggingEventBuilder line = calls.next();
+    if (line != null) {
+      line.addKeyValue("start time", Instant.now().minusNanos(nanos))
+          .addKeyValue("time spent", text(nanos))
+          .addKeyValue("remote", remote == null ? "" : remote.toString().replaceFirst("^/", ""))
+          .addKeyValue("response type", method)
+          .addKeyValue("code", MethodCalls.name(code))
+          .addKeyValue("request size", requestBytes)
+          .addKeyValue("response size", responseBytes)
+          .log("request stats");
+    }
+  }
+
+  /** Logs the commit of a batch if it was slow. */
+  void committed(long nanos, int requests, int rows) {
+    if (isSlowCommit(nanos)) {
+      LoggingEventBuilder line = applies.next();
+      if (line != null) {
+        tellApply(
+            line.addKeyValue("requests", requests).addKeyValue("rows", rows), nanos, "batch ");
+      }
+    }
+  }
+
+  /** Logs a commit to the file of a quorum's member if it was slow. */
+  void written(long nanos) {
+    if (isSlowCommit(nanos)) {
+      LoggingEventBuilder line = applies.next();
+      if (line != null) {
+        tellApply(line, nanos, "member's file ");
+      }
+    }
+  }
+
+  private void tellApply(LoggingEventBuilder line, long nanos, String prefix) {
+    line.addKeyValue("took", text(nanos))
+        .addKeyValue("expected-duration", text(applyNanos))
+        .addKeyValue("prefix", prefix)
+        .log("apply request took too long");
+  }
+
+  /** Prints a duration of less than a minute as Go does. */
+  private static String text(long nanos) {
+    boolean seconds = nanos >= NANOS_PER_SECOND;
+    return BigDecimal.valueOf(nanos, seconds ? SECONDS_SCALE : MILLIS_SCALE)
+            .stripTrailingZeros()
+            .toPlainString()
+        + (seconds ? "s" : "ms");
+  }
+}

@@ -1,0 +1,5 @@
+/** Metrics for Prometheus. */
+@NullMarked
+package dev.rowan.telemetry.metrics;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Trains the JVM's class cache when Rowan is built. */
-@NullMarked
-package dev.rowan.warmup;
-
-import org.jspecify.annotations.NullMarked;

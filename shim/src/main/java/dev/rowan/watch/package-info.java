@@ -1,5 +1,0 @@
-/** The Watch service, and the hub that sends commits to its watchers. */
-@NullMarked
-package dev.rowan.watch;
-
-import org.jspecify.annotations.NullMarked;

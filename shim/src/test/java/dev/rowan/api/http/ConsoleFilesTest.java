@@ -1,0 +1,63 @@
+package dev.rowan.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The sources of the console. */
+class ConsoleFilesTest {
+  private static final Path FOLDER = Path.of("src/main/resources/dev/rowan/api/http/console");
+  private static final int LINES_MAX = 400;
+
+  /** What a file of the console names, to be loaded with it. */
+  private static final Pattern LOADED =
+      Pattern.compile("(?:from '\\./|(?:src|href)=\")([^'\"#]+)['\"]");
+
+  /** Ways to turn text into markup or code. */
+  private static final Pattern MARKUP =
+      Pattern.compile(
+          "innerHTML|outerHTML|insertAdjacentHTML|document\\.write|DOMParser|\\beval\\b|srcdoc"
+              + "|new Function|setHTMLUnsafe|createContextualFragment");
+
+  @Test
+  void eachFileIsServedAndLoaded() throws IOException {
+    Set<String> loaded = new TreeSet<>(Set.of("index.html"));
+    for (String name : Console.FILES) {
+      LOADED.matcher(text(name)).results().map(found -> found.group(1)).forEach(loaded::add);
+    }
+
+    try (Stream<Path> files = Files.list(FOLDER)) {
+      assertThat(files.map(file -> String.valueOf(file.getFileName())).collect(Collectors.toSet()))
+          .containsExactlyInAnyOrderElementsOf(Console.FILES)
+          .isEqualTo(loaded);
+    }
+  }
+
+  @Test
+  void textIsNeverMarkup() throws IOException {
+    for (String name : Console.FILES) {
+      assertThat(text(name)).as(name).doesNotContainPattern(MARKUP);
+    }
+  }
+
+  @Test
+  void filesAreShort() throws IOException {
+    for (String name : Console.FILES) {
+      List<String> lines = Files.readAllLines(FOLDER.resolve(name));
+      assertThat(lines).as(name).hasSizeLessThanOrEqualTo(LINES_MAX);
+    }
+  }
+
+  private static String text(String name) throws IOException {
+    return Files.readString(FOLDER.resolve(name));
+  }
+}

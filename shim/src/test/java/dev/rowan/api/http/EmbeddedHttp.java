@@ -1,0 +1,216 @@
+package dev.rowan.api.http;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.gson.JsonObject;
+import dev.rowan.api.access.ForwardedCredentials;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.net.grpc.LocalChannel;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.telemetry.metrics.CallTracers;
+import dev.rowan.telemetry.metrics.HealthMetrics;
+import dev.rowan.telemetry.metrics.Metrics;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP connection without a socket. Everything runs on the test's thread, and time passes only
+ * in {@link #pass}.
+ */
+final class EmbeddedHttp implements AutoCloseable {
+  static final int MESSAGE_BYTES_MAX = 100_000;
+
+  /** For how long a message of a stream may be incomplete. */
+  static final Duration MESSAGE_TIME_MAX = Duration.ofSeconds(20);
+
+  /** Linearizable reads: /readyz/linearizable_read is answered when the test runs one. */
+  final Queue<ReadGate.Read> reads = new ArrayDeque<>();
+
+  /** What the connection gave to other threads; the test runs it. */
+  final Queue<Runnable> elsewhere = new ArrayDeque<>();
+
+  final Leases leases = new Leases();
+  final EmbeddedChannel channel = new EmbeddedChannel();
+  private final Sent sent = new Sent();
+  private final LocalChannel services;
+
+  EmbeddedHttp() throws StartException {
+    services =
+        LocalChannel.open(
+            List.of(leases.bindService()),
+            MESSAGE_BYTES_MAX,
+            CallTracers.none(),
+            new ForwardedCredentials());
+    var gateway =
+        new Gateway(services.channel(), MESSAGE_BYTES_MAX, elsewhere::add, MESSAGE_TIME_MAX);
+    var metrics = new Metrics("test").registry();
+    var health =
+        new Health(
+            reads::add,
+            new KeyIndex(),
+            List::of,
+            new SettableLeadership(),
+            new HealthMetrics(metrics));
+    var pages =
+        new Pages(
+            health,
+            metrics,
+            elsewhere::add,
+            () -> new Pages.Versions("3.7.3", "3.7.0", "3.7.0"),
+            JsonObject::new);
+    channel.freezeTime();
+    channel.pipeline().addLast(sent);
+    new HttpPipeline(
+            Site.forClients(
+                pages, gateway, null, new HttpOrigins(Set.of("*"), Set.of("*"), () -> false)))
+        .serve(channel.pipeline());
+  }
+
+  /** Sends a text and returns what the server sent since the last time. */
+  String send(String text) {
+    channel.writeInbound(Unpooled.copiedBuffer(text, StandardCharsets.ISO_8859_1));
+    return received();
+  }
+
+  /** Sends a chunk of a body. */
+  String chunk(String text) {
+    return send(Integer.toHexString(text.length()) + "\r\n" + text + "\r\n");
+  }
+
+  /** Returns what the server sent since the last time. */
+  String received() {
+    channel.runPendingTasks();
+    String text = sent.text.toString();
+    sent.text.setLength(0);
+    return text;
+  }
+
+  /** Lets the client take what is sent, or no longer. */
+  void clientReads(boolean reads) {
+    channel.unsafe().outboundBuffer().setUserDefinedWritability(1, reads);
+  }
+
+  /** Lets time pass. */
+  EmbeddedHttp pass(Duration time) {
+    channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS);
+    channel.runPendingTasks();
+    return this;
+  }
+
+  boolean isOpen() {
+    channel.runPendingTasks();
+    return channel.isOpen();
+  }
+
+  /**
+   * Takes what is written before it reaches the channel, which would run waiting tasks in the
+   * middle of a write, as no event loop does.
+   */
+  private static final class Sent extends ChannelOutboundHandlerAdapter {
+    private final StringBuilder text = new StringBuilder();
+    private final Queue<ChannelPromise> written = new ArrayDeque<>();
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+      ByteBuf bytes = (ByteBuf) message;
+      text.append(bytes.toString(StandardCharsets.ISO_8859_1));
+      bytes.release();
+      written.add(promise);
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext ctx) {
+      for (ChannelPromise next = written.poll(); next != null; next = written.poll()) {
+        next.trySuccess();
+      }
+    }
+
+    @Override
+    public void read(ChannelHandlerContext ctx) {}
+  }
+
+  @Override
+  public void close() {
+    channel.finishAndReleaseAll();
+    services.close();
+  }
+
+  /** Keeps the calls that it receives, and answers only keepalives by itself. */
+  static final class Leases extends LeaseGrpc.LeaseImplBase {
+    final Queue<StreamObserver<LeaseGrantResponse>> grants = new ArrayDeque<>();
+    final List<Long> received = new ArrayList<>();
+
+    /** Whether keepalives are taken as they come; else the test requests each from the call. */
+    boolean takesAll = true;
+
+    boolean ended;
+    boolean cancelled;
+    private @Nullable ServerCallStreamObserver<LeaseKeepAliveResponse> keepAlives;
+
+    /** The latest stream of keepalives. */
+    ServerCallStreamObserver<LeaseKeepAliveResponse> keepAlives() {
+      return requireNonNull(keepAlives);
+    }
+
+    @Override
+    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
+      received.add(request.getID());
+      ((ServerCallStreamObserver<LeaseGrantResponse>) reply)
+          .setOnCancelHandler(() -> cancelled = true);
+      grants.add(reply);
+    }
+
+    void grant(long id) {
+      StreamObserver<LeaseGrantResponse> reply = grants.remove();
+      reply.onNext(LeaseGrantResponse.newBuilder().setID(id).build());
+      reply.onCompleted();
+    }
+
+    @Override
+    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+        StreamObserver<LeaseKeepAliveResponse> reply) {
+      var call = (ServerCallStreamObserver<LeaseKeepAliveResponse>) reply;
+      call.setOnCancelHandler(() -> cancelled = true);
+      if (!takesAll) {
+        call.disableAutoRequest();
+      }
+      keepAlives = call;
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(LeaseKeepAliveRequest request) {
+          received.add(request.getID());
+          reply.onNext(LeaseKeepAliveResponse.newBuilder().setID(request.getID()).build());
+        }
+
+        @Override
+        public void onError(Throwable t) {}
+
+        @Override
+        public void onCompleted() {
+          ended = true;
+        }
+      };
+    }
+  }
+}

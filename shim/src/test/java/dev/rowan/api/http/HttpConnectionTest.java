@@ -1,0 +1,231 @@
+package dev.rowan.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.net.grpc.ClientPort;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What follows what on an HTTP connection, and when it ends. */
+class HttpConnectionTest {
+  private static final String GET = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
+  private static final String HELD = "GET /readyz/linearizable_read HTTP/1.1\r\nHost: a\r\n\r\n";
+  private static final String STREAM =
+      "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
+  private static final Duration MOMENT = Duration.ofMillis(1);
+
+  private EmbeddedHttp http;
+
+  @BeforeEach
+  void open() throws StartException {
+    http = new EmbeddedHttp();
+  }
+
+  @AfterEach
+  void close() {
+    http.close();
+  }
+
+  @Test
+  void aRequestWaitsForTheAnswerBeforeIt() {
+    assertThat(http.send(HELD + GET)).isEmpty();
+    assertThat(http.reads).hasSize(1);
+
+    http.reads.remove().run();
+
+    assertThat(http.received()).containsSubsequence("200 OK", "ok\n", "200 OK", "ok\n");
+    assertThat(http.send(GET)).startsWith("HTTP/1.1 200 OK");
+  }
+
+  @Test
+  void aTargetMayBeAWholeUrl() {
+    assertThat(http.send("GET http://proxy.example/livez HTTP/1.1\r\nHost: a\r\n\r\n"))
+        .startsWith("HTTP/1.1 200 OK");
+  }
+
+  @Test
+  void whatIsNotHttpIsRefusedAfterTheAnswerBeforeIt() {
+    assertThat(http.send(HELD + "GARBAGE\r\n\r\n")).isEmpty();
+
+    http.reads.remove().run();
+
+    assertThat(http.received()).containsSubsequence("200 OK", "400 Bad Request", "close");
+  }
+
+  @Test
+  void aClientThatExpectsItMayGoOnWithItsBody() {
+    String head =
+        "POST /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n";
+
+    assertThat(http.send(head + "\r\n")).isEqualTo("HTTP/1.1 100 Continue\r\n\r\n");
+
+    assertThat(http.send("{}")).startsWith("HTTP/1.1 405 ");
+    assertThat(http.send(GET)).startsWith("HTTP/1.1 200 OK");
+  }
+
+  @Test
+  void aConnectionWithoutARequestEnds() {
+    http.pass(HttpConnection.HEAD_MAX.minus(MOMENT));
+    assertThat(http.isOpen()).isTrue();
+
+    http.pass(MOMENT);
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aConnectionMayWaitForItsNextRequestForAWhile() {
+    http.send(GET);
+    http.pass(HttpConnection.IDLE_MAX.minus(MOMENT));
+    assertThat(http.send(GET)).startsWith("HTTP/1.1 200 OK");
+
+    http.pass(HttpConnection.IDLE_MAX);
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aBodyMustBeCompleteInTime() {
+    http.send("POST /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{");
+    http.pass(HttpConnection.BODY_MAX.minus(MOMENT));
+    assertThat(http.isOpen()).isTrue();
+
+    http.pass(MOMENT);
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void answersAndBodiesOfStreamsMayTakeTheirTime() {
+    http.send(HELD);
+    http.pass(Duration.ofHours(1)).reads.remove().run();
+    assertThat(http.received()).startsWith("HTTP/1.1 200 OK");
+
+    http.send(STREAM);
+    http.pass(Duration.ofHours(1));
+
+    assertThat(http.chunk("{\"ID\":7}")).contains("\"ID\":\"7\"");
+  }
+
+  /** The rest of the body is read, so that the client sees the answer. */
+  @Test
+  void anAnswerThatComesBeforeTheEndOfTheBodyEndsTheConnection() {
+    http.send(STREAM);
+
+    assertThat(http.chunk("xyz")).startsWith("HTTP/1.1 400 ").containsIgnoringCase("close");
+    assertThat(http.chunk("{\"ID\":7}")).isEmpty();
+    assertThat(http.isOpen()).isTrue();
+    assertThat(http.send("0\r\n\r\n")).isEmpty();
+
+    assertThat(http.isOpen()).isFalse();
+    assertThat(http.leases.received).isEmpty();
+  }
+
+  @Test
+  void aRefusedBodyThatIsCompleteEndsTheConnectionAtOnce() {
+    String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n";
+
+    assertThat(http.send(head + "xyz")).startsWith("HTTP/1.1 400 ");
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void theRestOfABodyIsReadForAWhileOnly() {
+    http.send(STREAM);
+    http.chunk("xyz");
+    http.pass(Duration.ofSeconds(4));
+    assertThat(http.isOpen()).isTrue();
+
+    http.pass(Duration.ofSeconds(1));
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aBrokenBodyIsRefusedUnlessTheAnswerHasBegun() {
+    http.send(STREAM);
+    assertThat(http.send("zz\r\n")).startsWith("HTTP/1.1 400 ");
+    assertThat(http.leases.cancelled).isTrue();
+  }
+
+  @Test
+  void aBrokenBodyCutsAnAnswerThatHasBegun() {
+    http.send(STREAM);
+    assertThat(http.chunk("{\"ID\":7}")).startsWith("HTTP/1.1 200 OK");
+
+    http.send("zz\r\n");
+
+    assertThat(http.received()).isEmpty();
+    assertThat(http.isOpen()).isFalse();
+    assertThat(http.leases.cancelled).isTrue();
+  }
+
+  @Test
+  void aStreamIsAnsweredWhileItsBodyComesAndTheConnectionGoesOn() {
+    http.send(STREAM);
+    assertThat(http.chunk("{\"ID\":7}")).contains("\r\ntransfer-encoding: chunked\r\n", "\"7\"");
+    assertThat(http.chunk("{\"ID\":8}")).doesNotContain("HTTP/1.1").contains("\"8\"");
+    assertThat(http.send("0\r\n\r\n" + GET)).isEmpty();
+    assertThat(http.leases.ended).isTrue();
+
+    http.leases.keepAlives().onCompleted();
+
+    assertThat(http.received()).startsWith("0\r\n\r\nHTTP/1.1 200 OK").endsWith("ok\n");
+  }
+
+  @Test
+  void aStreamOverHttp10EndsWithItsConnection() {
+    http.send("POST /v3/lease/keepalive HTTP/1.0\r\nContent-Length: 8\r\n");
+    assertThat(http.send("Connection: keep-alive\r\n\r\n{\"ID\":7}"))
+        .doesNotContain("chunked")
+        .endsWith("\r\n\r\n{\"result\":{\"ID\":\"7\"}}\n");
+
+    http.leases.keepAlives().onCompleted();
+
+    assertThat(http.received()).isEmpty();
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aClientOfHttp10MayKeepTheConnection() {
+    String get = "GET /livez HTTP/1.0\r\nConnection: keep-alive\r\n\r\n";
+
+    assertThat(http.send(get)).contains("\r\nconnection: keep-alive\r\n");
+    assertThat(http.send(get)).startsWith("HTTP/1.1 200 OK");
+  }
+
+  @Test
+  void aStopEndsAnIdleConnectionAtOnce() {
+    http.send(GET);
+
+    http.channel.pipeline().fireUserEventTriggered(new ClientPort.Drain());
+
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aStopEndsABusyConnectionAfterItsAnswer() {
+    http.send(HELD);
+    http.channel.pipeline().fireUserEventTriggered(new ClientPort.Drain());
+    assertThat(http.isOpen()).isTrue();
+
+    http.reads.remove().run();
+
+    assertThat(http.received()).startsWith("HTTP/1.1 200 OK").contains("\r\nconnection: close\r\n");
+    assertThat(http.isOpen()).isFalse();
+  }
+
+  @Test
+  void aClientThatLeavesEndsItsCall() {
+    http.send(STREAM);
+
+    var _ = http.channel.close();
+
+    assertThat(http.isOpen()).isFalse();
+    assertThat(http.leases.cancelled).isTrue();
+  }
+}

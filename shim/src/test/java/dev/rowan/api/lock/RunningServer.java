@@ -1,0 +1,76 @@
+package dev.rowan.api.lock;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.server.Server;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** A whole server over an empty SQLite file, and a client of it. */
+final class RunningServer implements AutoCloseable {
+  static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+
+  private final Server server;
+  private final ManagedChannel channel;
+
+  RunningServer(Path folder) throws Exception {
+    List<String> flags =
+        List.of(
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:0",
+            "--unsafe-no-fsync",
+            "--bcrypt-cost=4");
+    server = Server.start(((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config());
+    URI url = server.clientUrls().getFirst();
+    channel = NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();
+  }
+
+  Channel channel() {
+    return channel;
+  }
+
+  void stop() {
+    server.close();
+  }
+
+  /** Grants leases with these ids. */
+  void grant(long ttlSeconds, long... leaseIds) {
+    for (long leaseId : leaseIds) {
+      var grant = LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(ttlSeconds).build();
+      var _ = LeaseGrpc.newBlockingStub(channel).leaseGrant(grant);
+    }
+  }
+
+  /** Waits until exactly these keys exist. */
+  void awaitKeys(String... keys) {
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    var range = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setKeysOnly(true).build();
+    await()
+        .atMost(ANSWER_MAX)
+        .until(
+            () ->
+                KVGrpc.newBlockingStub(channel).range(range).getKvsList().stream()
+                    .map(key -> key.getKey().toStringUtf8())
+                    .toList(),
+            List.of(keys)::equals);
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+    server.close();
+  }
+}

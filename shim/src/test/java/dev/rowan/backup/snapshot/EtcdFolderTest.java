@@ -1,0 +1,41 @@
+package dev.rowan.backup.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.backup.snapshot.bolt.BoltWriter;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** PredecessorIT reads the directories of real etcds. */
+class EtcdFolderTest {
+  @TempDir Path folder;
+
+  /** Without the log, nobody knows whether the store has every change. */
+  @Test
+  void theLogMayBeElsewhereButNotMissing() throws Exception {
+    Path store = Files.createDirectories(folder.resolve("member/snap")).resolve("db");
+    try (FileChannel channel =
+        FileChannel.open(store, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      BoltWriter writer = new BoltWriter(channel);
+      writer.bucket(EtcdBuckets.META);
+      writer.finish();
+    }
+    Path log = Files.createDirectory(folder.resolve("log"));
+
+    assertThat(EtcdFolder.lacksLog(folder)).isTrue();
+    assertThatThrownBy(() -> EtcdFolder.store(folder, null))
+        .isInstanceOf(SnapshotException.class)
+        .hasMessageStartingWith(folder.resolve("member/wal") + " has no log of an etcd")
+        .hasMessageEndingWith("--wal-dir DIR");
+    assertThatThrownBy(() -> EtcdFolder.store(folder, log))
+        .hasMessageStartingWith(log + " has no log of an etcd");
+
+    Files.createFile(log.resolve("0.wal"));
+    assertThat(EtcdFolder.store(folder, log)).isEqualTo(store);
+  }
+}

@@ -1,0 +1,91 @@
+package dev.rowan.backup.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.backup.snapshot.Export;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Copies and exports of a store as it was. */
+class CopyAtTest {
+  private static final long LEASE = 7;
+
+  @TempDir Path folder;
+  private Endpoint from;
+
+  private Endpoint endpoint(String name) {
+    return new Endpoint.Sqlite(folder.resolve(name));
+  }
+
+  private static Moment revision(long revision) {
+    return Moment.newBuilder().setRevision(revision).build();
+  }
+
+  /** At revision 4 there are a=1, b=1 and leased=x; all of it is overwritten and pruned since. */
+  @BeforeEach
+  void fill() throws Exception {
+    from = Endpoint.parse("", folder);
+    try (SmallStore store = SmallStore.keeping(folder)) {
+      store.run(
+          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build()));
+      store.put("a", "1");
+      store.put("b", "1");
+      store.put("leased", "x", LEASE);
+      store.run(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
+      store.put("a", "2");
+      store.delete("b");
+      store.compact(store.view().revision());
+      store.prune(Integer.MAX_VALUE);
+    }
+  }
+
+  private void check(Endpoint copy) throws Exception {
+    try (SmallStore store = new SmallStore(copy.openExisting())) {
+      assertThat(store.view().revision()).isEqualTo(4);
+      assertThat(store.view().compactRevision()).isEqualTo(4);
+      assertThat(store.log.rows(store.visible()))
+          .extracting(row -> row.key().toStringUtf8() + "=" + row.value().toStringUtf8())
+          .containsExactly("a=1", "b=1", "leased=x");
+      assertThat(store.state.leases()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aCopyHoldsTheStoreAsItWas() throws Exception {
+    var _ = Copy.copy(from, endpoint("copy.db"), revision(4), Progress.IGNORED);
+
+    check(endpoint("copy.db"));
+  }
+
+  @Test
+  void anExportHoldsTheStoreAsItWas() throws Exception {
+    Path file = folder.resolve("snapshot.db");
+
+    assertThat(Export.write(from, file, revision(4), Progress.IGNORED)).isPositive();
+
+    var _ =
+        Restore.restore(
+            new RestoreSource(file, false, 0), endpoint("restored.db"), Progress.IGNORED);
+    check(endpoint("restored.db"));
+  }
+
+  @Test
+  void aMomentThatIsNotThereIsRefused() {
+    assertThatThrownBy(() -> Copy.copy(from, endpoint("copy.db"), revision(99), Progress.IGNORED))
+        .isInstanceOf(SnapshotException.class)
+        .hasMessageContaining("future revision");
+  }
+}

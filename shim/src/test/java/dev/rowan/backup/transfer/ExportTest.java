@@ -1,0 +1,80 @@
+package dev.rowan.backup.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.backup.snapshot.Export;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ExportTest {
+  @TempDir Path folder;
+
+  private Endpoint endpoint(String name) {
+    return new Endpoint.Sqlite(folder.resolve(name));
+  }
+
+  @Test
+  void whatIsExportedIsRestored() throws Exception {
+    Endpoint from = endpoint("from.db");
+    try (RevisionLog log = from.open(false);
+        Filling filling = log.fill()) {
+      filling.add(
+          List.of(CopyTest.put(2, 0, "a", "1", 0), CopyTest.put(3, 0, "b", "2", 0)), List.of());
+      var _ = filling.finish(3, -1, 0);
+    }
+    Path file = folder.resolve("snapshot.db");
+
+    long bytes = Export.write(from, file, null, (done, all) -> {});
+
+    assertThat(bytes).isEqualTo(Files.size(file));
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
+    assertThat(folder.toFile().list()).doesNotContain("rowan-export").hasSizeLessThan(6);
+    RestoreReport report =
+        Restore.restore(new RestoreSource(file, false, 0), endpoint("to.db"), Progress.IGNORED);
+    assertThat(report.rows()).isEqualTo(2);
+    assertThat(CopyTest.content(endpoint("to.db"))).isEqualTo(CopyTest.content(from));
+  }
+
+  @Test
+  void aFileThatIsThereIsLeftAsItIs() throws Exception {
+    Path file = Files.writeString(folder.resolve("snapshot.db"), "mine");
+    try (RevisionLog log = endpoint("from.db").open(false)) {
+      assertThat(log.head().revision()).isEqualTo(1);
+    }
+
+    assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
+        .isInstanceOf(SnapshotException.class)
+        .hasMessageContaining("is there already");
+    assertThat(Files.readString(file)).isEqualTo("mine");
+
+    Path link = Files.createSymbolicLink(folder.resolve("link.db"), folder.resolve("missing"));
+    assertThatThrownBy(() -> Export.write(endpoint("from.db"), link, null, (done, all) -> {}))
+        .hasMessageContaining("is there already");
+    assertThat(link).isSymbolicLink();
+    assertThat(folder.resolve("missing")).doesNotExist();
+  }
+
+  @Test
+  void nothingIsWrittenOfWhatIsNotThere() {
+    Path file = folder.resolve("snapshot.db");
+
+    assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
+        .isInstanceOf(SnapshotException.class)
+        .hasMessageContaining("there is no file");
+    assertThat(Files.exists(file)).isFalse();
+  }
+}

@@ -1,0 +1,69 @@
+package dev.rowan.base.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class KeySelectionTest {
+  @Test
+  void anEmptyFilterPassesEveryKey() {
+    assertThat(passing("", "", "a", "/registry/pods/default/a")).hasSize(2);
+  }
+
+  @Test
+  void keysContainTheGivenBytes() {
+    assertThat(passing("web", "", "web", "/a/web-1", "/web/b", "/a/we", "eb")).hasSize(3);
+  }
+
+  @Test
+  void aNamespaceHasItsObjectsAndItself() {
+    assertThat(
+            passing(
+                "",
+                "shop",
+                "/registry/namespaces/shop",
+                "/registry/pods/shop/web-1",
+                "/registry/services/specs/shop/web",
+                "/registry/example.com/orders/shop/7",
+                "/blue/registry/pods/shop/a"))
+        .hasSize(5);
+  }
+
+  @Test
+  void otherKeysWithItsNameDoNotBelongToANamespace() {
+    assertThat(
+            passing(
+                "",
+                "shop",
+                "/registry/namespaces/shop-2",
+                "/registry/namespaces/my-shop",
+                "/registry/namespaces/other/shop",
+                "/registry/pods/myshop/a",
+                "/registry/pods/shop-2/a",
+                "/registry/pods/other/shop",
+                "/registry/shop/a",
+                "/registry/example.com/shop/cluster-wide",
+                "shop",
+                "/",
+                ""))
+        .isEmpty();
+  }
+
+  @Test
+  void bothConditionsHold() {
+    assertThat(passing("web", "shop", "/registry/pods/shop/web", "/registry/pods/shop/db"))
+        .containsExactly("/registry/pods/shop/web");
+  }
+
+  private static Stream<String> passing(String containing, String namespace, String... keys) {
+    KeySelection filter = new KeySelection(ByteString.copyFromUtf8(containing), namespace);
+    List<String> passed =
+        Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8))).toList();
+    assertThat(passed).allMatch(key -> key.contains(filter.required().toStringUtf8()));
+    return passed.stream();
+  }
+}

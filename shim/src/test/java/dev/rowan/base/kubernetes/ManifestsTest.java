@@ -1,0 +1,288 @@
+package dev.rowan.base.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ManifestsTest {
+  private static final String SHOP =
+      """
+      {apiVersion: example.com/v1, kind: Shop, metadata: {name: a, uid: shop}}
+      ---
+      {apiVersion: apps/v1, kind: Deployment, metadata: {name: a, uid: deployment}}
+      ---
+      apiVersion: apps/v1
+      kind: ReplicaSet
+      metadata: {name: a-1, uid: set, ownerReferences: [{uid: deployment, controller: true}]}
+      ---
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: a-1-1, uid: pod, ownerReferences: [{uid: set, controller: true}]}
+      ---
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: a, ownerReferences: [{uid: shop, controller: true}]}
+      """;
+
+  private static final String CLAIM =
+      """
+      {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {volumeName: disk}}
+      """;
+
+  private static final String VOLUME =
+      """
+      apiVersion: v1
+      kind: PersistentVolume
+      metadata: {name: disk, deletionTimestamp: "2026-12-18T03:10:00Z"}
+      spec: {persistentVolumeReclaimPolicy: %s}
+      """;
+
+  @Test
+  void objectsComeAfterThoseThatTheyReferTo() {
+    List<String> documents =
+        Stored.manifests(
+            """
+            {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration,
+              metadata: {name: a}}
+            ---
+            {apiVersion: example.com/v1, kind: Service, metadata: {name: a}}
+            ---
+            {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}
+            ---
+            {apiVersion: v1, kind: ConfigMap, metadata: {name: b}}
+            ---
+            {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
+            ---
+            {apiVersion: v1, kind: Namespace, metadata: {name: a}}
+            ---
+            {apiVersion: apiextensions.k8s.io/v1beta1, kind: CustomResourceDefinition,
+              metadata: {name: a}}
+            """);
+
+    assertThat(documents.stream().map(ManifestsTest::kindAndName))
+        .containsExactly(
+            "CustomResourceDefinition a",
+            "Namespace a",
+            "ConfigMap a",
+            "ConfigMap b",
+            "Deployment a",
+            "Service a",
+            "ValidatingWebhookConfiguration a");
+  }
+
+  @Test
+  void whatAControllerMakesAgainIsLeftOut() {
+    List<String> documents = Stored.manifests(SHOP);
+
+    assertThat(documents.stream().map(ManifestsTest::kindAndName))
+        .containsExactly("Secret a", "Deployment a", "Shop a");
+    assertThat(documents).noneMatch(document -> document.contains("ownerReferences"));
+  }
+
+  @Test
+  void ownersThatExistAreKept() {
+    Manifests manifests = new Manifests(true);
+    List<KubernetesObject> objects = Stored.objects(SHOP);
+    manifests.addExisting(objects.getFirst());
+    manifests.add(objects.getLast());
+
+    assertThat(manifests.documents())
+        .containsExactly(
+            """
+            apiVersion: v1
+            kind: Secret
+            metadata:
+              name: a
+              ownerReferences:
+              - controller: true
+                uid: shop
+            """);
+  }
+
+  @Test
+  void podWithoutItsControllerIsKept() {
+    Manifests manifests = new Manifests(true);
+    manifests.add(Stored.objects(SHOP).get(3));
+
+    assertThat(manifests.documents()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Always, 1", "OnFailure, 0", "Never, 0"})
+  void deletedPodIsKeptUnlessItRunsOnce(String restartPolicy, int kept) {
+    assertThat(
+            Stored.manifests(
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: a, deletionTimestamp: "2026-12-18T03:10:00Z"}
+                spec: {restartPolicy: %s}
+                status: {phase: Failed}
+                """
+                    .formatted(restartPolicy)))
+        .hasSize(kept);
+  }
+
+  @Test
+  void claimKeepsAVolumeThatComesBackWithIt() {
+    assertThat(Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Retain")))
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("volumeName: disk");
+  }
+
+  @Test
+  void claimLosesAVolumeWhoseDiskIsDeleted() {
+    assertThat(Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete")))
+        .singleElement()
+        .asString()
+        .doesNotContain("volumeName");
+  }
+
+  /** It is bound to the uid of the deleted claim. */
+  @Test
+  void claimLosesAVolumeThatStillExists() {
+    Manifests manifests = new Manifests(true);
+    Stored.objects(CLAIM).forEach(manifests::add);
+    Stored.objects(VOLUME.formatted("Retain")).forEach(manifests::addExisting);
+
+    assertThat(manifests.documents()).singleElement().asString().doesNotContain("volumeName");
+  }
+
+  @Test
+  void hiddenSecretsSayWhyTheyAreRefused() {
+    Manifests manifests = new Manifests(false);
+    Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
+        .forEach(manifests::add);
+
+    assertThat(manifests.documents())
+        .containsExactly(
+            """
+            # The values are hidden. kube-apiserver refuses this Secret without them.
+            apiVersion: v1
+            data:
+              b: (hidden)
+            kind: Secret
+            metadata:
+              name: a
+            """);
+  }
+
+  /** Kubernetes makes a new token. The long annotation may hold the old one. */
+  @Test
+  void secretWithoutValuesCanBeApplied() {
+    Manifests manifests = new Manifests(false);
+    Stored.objects(
+            """
+            apiVersion: v1
+            kind: Secret
+            metadata: {name: a, annotations: {kubernetes.io/service-account.name: web, copy: %s}}
+            type: kubernetes.io/service-account-token
+            data: {token: c3Vy}
+            """
+                .formatted("a".repeat(101)))
+        .forEach(manifests::add);
+
+    assertThat(manifests.documents())
+        .containsExactly(
+            """
+            # Left out: annotations of this Secret that may hold its values.
+            apiVersion: v1
+            kind: Secret
+            metadata:
+              annotations:
+                kubernetes.io/service-account.name: web
+              name: a
+            type: kubernetes.io/service-account-token
+            """);
+  }
+
+  @Test
+  void whatCannotBeDecodedIsNamed() {
+    Manifests manifests = new Manifests(true);
+    Stream.of("k8s:enc:aescbc:v1:key1:a", "k8s:enc:aescbc:v1:key1:b", "k8s\0\n\t\n\2v1\22\3A\nc")
+        .map(value -> Objects.requireNonNull(KubernetesObject.of(ByteString.copyFromUtf8(value))))
+        .forEach(manifests::add);
+
+    assertThat(manifests.documents())
+        .containsExactly(
+            "# Left out, because Rowan can't decode it: v1 A?c \n",
+            "# Left out: 2 objects that kube-apiserver has encrypted with aescbc:v1:key1.\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{apiVersion: v1, kind: Event, metadata: {name: a}}",
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: kube-root-ca.crt}}",
+        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}",
+        "{apiVersion: v1, kind: Service, metadata: {name: kubernetes, namespace: default}}",
+        "{apiVersion: v1, kind: Pod, metadata: {name: a}, status: {phase: Succeeded}}",
+        "{apiVersion: v1, kind: Pod,"
+            + " metadata: {name: a, annotations: {kubernetes.io/config.mirror: b}}}",
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata:"
+            + " {name: db-0-scratch, ownerReferences: [{kind: Pod, uid: b, controller: true}]}}",
+        "{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata:"
+            + " {name: a-token-x2b5c, annotations: {kubernetes.io/service-account.name: a}}}",
+        "{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: a, labels:"
+            + " {endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}}}",
+        "{apiVersion: apiregistration.k8s.io/v1, kind: APIService,"
+            + " metadata: {name: v1., labels: {kube-aggregator.kubernetes.io/automanaged: onstart}}}",
+        "{apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: FlowSchema,"
+            + " metadata: {name: a, annotations: {apf.kubernetes.io/autoupdate-spec: 'true'}}}"
+      })
+  void whatKubernetesMakesItselfIsLeftOut(String object) {
+    assertThat(Stored.manifests(object)).isEmpty();
+  }
+
+  @Test
+  void endpointsAreLeftOutIfTheirServiceSelectsPods() {
+    String endpoints =
+        "{apiVersion: v1, kind: Endpoints, metadata: {name: a, namespace: b}}\n---\n";
+    String service = "{apiVersion: v1, kind: Service, metadata: {name: a, namespace: b}";
+
+    assertThat(Stored.manifests(endpoints + service + ", spec: {selector: {c: d}}}")).hasSize(1);
+    assertThat(Stored.manifests(endpoints + service + "}")).hasSize(2);
+  }
+
+  /** Each is a version, a kind and its spec: as they are stored, and as they can be applied. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "batch/v1beta1 | CronJob | {suspend: true} | batch/v1 | {suspend: true}",
+        "policy/v1beta1 | PodDisruptionBudget | {selector: {matchLabels: {a: b}}}"
+            + "| policy/v1 | {selector: {matchLabels: {a: b}}}",
+        "policy/v1beta1 | PodDisruptionBudget | {minAvailable: 1, selector: {}}"
+            + "| policy/v1 | {minAvailable: 1}",
+        "networking.k8s.io/v1beta1 | Ingress | {backend: {serviceName: a, servicePort: 80}}"
+            + "| networking.k8s.io/v1 | {defaultBackend: {service: {name: a, port: {number: 80}}}}",
+        "extensions/v1beta1 | Ingress"
+            + "| {rules: [{http: {paths: [{backend: {serviceName: a, servicePort: web}}]}}]}"
+            + "| networking.k8s.io/v1"
+            + "| {rules: [{http: {paths: [{backend: {service: {name: a, port: {name: web}}},"
+            + " pathType: ImplementationSpecific}]}}]}",
+      })
+  void versionsThatAreNoLongerServedAreReplaced(
+      String stored, String kind, String spec, String served, String servedSpec) {
+    String object = "{apiVersion: %s, kind: %s, metadata: {name: a}, spec: %s}";
+
+    assertThat(Stored.manifests(object.formatted(stored, kind, spec)))
+        .isEqualTo(Stored.manifests(object.formatted(served, kind, servedSpec)))
+        .hasSize(1);
+  }
+
+  private static String kindAndName(String document) {
+    KubernetesObject object = Stored.objects(document).getFirst();
+    return object.kind() + " " + object.name();
+  }
+}

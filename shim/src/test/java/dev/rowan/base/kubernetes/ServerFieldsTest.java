@@ -1,0 +1,173 @@
+package dev.rowan.base.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ServerFieldsTest {
+  @Test
+  void metadataIsWhatUsersSet() {
+    assertThat(
+            manifest(
+                """
+                apiVersion: example.com/v1
+                kind: Shop
+                metadata:
+                  name: a
+                  namespace: b
+                  generateName: a-
+                  uid: c
+                  resourceVersion: "5"
+                  generation: 2
+                  creationTimestamp: "2026-12-18T03:10:00Z"
+                  deletionTimestamp: "2026-12-18T03:10:00Z"
+                  deletionGracePeriodSeconds: 0
+                  finalizers:
+                  - foregroundDeletion
+                  - kubernetes.io/pvc-protection
+                  - customresourcecleanup.apiextensions.k8s.io
+                  - example.com/close
+                  - resources-finalizer.argocd.argoproj.io
+                  labels: {d: e}
+                  annotations: {kubectl.kubernetes.io/last-applied-configuration: "{}"}
+                spec: {open: true}
+                status: {open: true}
+                """))
+        .isEqualTo(
+            """
+            apiVersion: example.com/v1
+            kind: Shop
+            metadata:
+              finalizers:
+              - example.com/close
+              - resources-finalizer.argocd.argoproj.io
+              labels:
+                d: e
+              name: a
+              namespace: b
+            spec:
+              open: true
+            """);
+  }
+
+  /** Each begins with a kind. The other two are its other fields, before and after. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "v1 Service"
+            + "| spec: {clusterIP: 10.0.0.1, clusterIPs: [10.0.0.1], ports: [{nodePort: 30000}]}"
+            + "| spec: {ports: [{nodePort: 30000}]}",
+        "v1 Service | spec: {clusterIP: None, clusterIPs: [None]} | spec: {clusterIP: None}",
+        "v1 Namespace | spec: {finalizers: [kubernetes]} | ",
+        "v1 PersistentVolume"
+            + "| spec: {claimRef: {name: a, namespace: b, uid: c, resourceVersion: '1'}}"
+            + "| spec: {claimRef: {name: a, namespace: b}}",
+        "v1 PersistentVolumeClaim | spec: {volumeName: gone} | spec: {}",
+        "v1 Node"
+            + "| spec: {taints: [{key: node.kubernetes.io/unreachable}, {key: gpu}]}"
+            + "| spec: {taints: [{key: gpu}]}",
+        "v1 ServiceAccount"
+            + "| secrets: [{name: a-token-x2b5c}, {name: mine}] | secrets: [{name: mine}]",
+        "v1 Secret"
+            + "| {type: kubernetes.io/service-account-token, data: {token: YQ==}}"
+            + "| type: kubernetes.io/service-account-token",
+        "rbac.authorization.k8s.io/v1 ClusterRole"
+            + "| {aggregationRule: {}, rules: [{verbs: [get]}]} | aggregationRule: {}",
+        "apps/v1 StatefulSet"
+            + "| spec: {volumeClaimTemplates: [{spec: {}, status: {phase: Pending}}]}"
+            + "| spec: {volumeClaimTemplates: "
+            + "[{apiVersion: v1, kind: PersistentVolumeClaim, spec: {}}]}",
+        "batch/v1 Job"
+            + "| spec: {selector: {matchLabels: {controller-uid: b}}, template: {metadata:"
+            + " {labels: {controller-uid: b, job-name: a, c: d}}, spec: {}}}"
+            + "| spec: {template: {metadata: {labels: {c: d}}, spec: {}}}",
+        "batch/v1 Job"
+            + "| {spec: {suspend: false}, status: {conditions: [{type: Complete, status: 'True'}]}}"
+            + "| spec: {suspend: true}",
+        "batch/v1 Job"
+            + "| spec: {manualSelector: true, selector: {a: b}}"
+            + "| spec: {manualSelector: true, selector: {a: b}}",
+      })
+  void fieldsOfTheServerAreRemoved(String kind, String before, String after) {
+    assertThat(manifest(object(kind, before)))
+        .isEqualTo(
+            Stored.objects(object(kind, after == null ? "{}" : after)).getFirst().toYaml(true));
+  }
+
+  @Test
+  void dnsOfTheClusterKeepsItsAddress() {
+    String service =
+        """
+        apiVersion: v1
+        kind: Service
+        metadata:
+          labels:
+            kubernetes.io/cluster-service: "true"
+          name: kube-dns
+        spec:
+          clusterIP: 10.96.0.10
+          clusterIPs:
+          - 10.96.0.10
+        """;
+
+    assertThat(manifest(service)).isEqualTo(service);
+  }
+
+  @Test
+  void podIsScheduledAgain() {
+    assertThat(
+            manifest(
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: a}
+                spec:
+                  nodeName: node-1
+                  priority: 0
+                  preemptionPolicy: PreemptLowerPriority
+                  serviceAccount: b
+                  serviceAccountName: b
+                  containers:
+                  - name: c
+                    volumeMounts:
+                    - {name: data, mountPath: /data}
+                    - name: kube-api-access-x2b5c
+                      mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                  volumes:
+                  - {name: data, emptyDir: {}}
+                  - {name: kube-api-access-x2b5c, projected: {}}
+                """))
+        .isEqualTo(
+            """
+            apiVersion: v1
+            kind: Pod
+            metadata:
+              name: a
+            spec:
+              containers:
+              - name: c
+                volumeMounts:
+                - mountPath: /data
+                  name: data
+              serviceAccountName: b
+              volumes:
+              - emptyDir: {}
+                name: data
+            """);
+  }
+
+  private static String object(String kind, String fields) {
+    String[] type = kind.split(" ", -1);
+    String inner = fields.startsWith("{") ? fields.substring(1, fields.length() - 1) : fields;
+    return "{apiVersion: %s, kind: %s, metadata: {name: a}%s}"
+        .formatted(type[0], type[1], inner.isEmpty() ? "" : ", " + inner);
+  }
+
+  private static String manifest(String yaml) {
+    return String.join("---\n", Stored.manifests(yaml));
+  }
+}

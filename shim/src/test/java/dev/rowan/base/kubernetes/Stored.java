@@ -1,0 +1,31 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.Gson;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/** Objects as kube-apiserver stores them in JSON. */
+final class Stored {
+  private Stored() {}
+
+  /** The objects of a YAML stream. */
+  static List<KubernetesObject> objects(String yaml) {
+    List<KubernetesObject> objects = new ArrayList<>();
+    for (Object document : new Load(LoadSettings.builder().build()).loadAllFromString(yaml)) {
+      ByteString json = ByteString.copyFromUtf8(new Gson().toJson(document));
+      objects.add(Objects.requireNonNull(KubernetesObject.of(json)));
+    }
+    return objects;
+  }
+
+  /** The manifests of the objects of a YAML stream, with the values of Secrets. */
+  static List<String> manifests(String yaml) {
+    Manifests manifests = new Manifests(true);
+    objects(yaml).forEach(manifests::add);
+    return manifests.documents().toList();
+  }
+}

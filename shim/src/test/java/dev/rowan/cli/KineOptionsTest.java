@@ -1,0 +1,281 @@
+package dev.rowan.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.config.UsageException;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class KineOptionsTest {
+  private static Invocation parse(String line, Map<String, String> env) throws UsageException {
+    return CommandLine.parse(List.of(("kine " + line).strip().split(" ", -1)), env, false);
+  }
+
+  private static ServerConfig config(String line) throws UsageException {
+    return config(line, Map.of());
+  }
+
+  private static ServerConfig config(String line, Map<String, String> env) throws UsageException {
+    return ((Invocation.Serve) parse(line, env)).config();
+  }
+
+  /** The options that result from the server's own flags. */
+  private static ServerConfig served(String line) throws UsageException {
+    return ((Invocation.Serve) CommandLine.parse(List.of(line.split(" ", -1)), Map.of(), false))
+        .config();
+  }
+
+  private static String said(String endpoint, String flags) throws UsageException {
+    Endpoint parsed = config("--endpoint=" + endpoint + " " + flags).endpoint();
+    return switch (parsed) {
+      case Endpoint.Postgres postgres -> postgres.properties().toString();
+      case Endpoint.Mysql mysql -> mysql.properties().toString();
+      case Endpoint.Sqlite sqlite -> sqlite.toString();
+    };
+  }
+
+  @Test
+  void defaultsAreKines() throws UsageException {
+    Endpoint file = new Endpoint.Sqlite(Path.of("./db/state.db"));
+
+    assertThat(config(""))
+        .isEqualTo(
+            served(
+                    "--endpoint=sqlite://./db/state.db --listen-client-urls=http://0.0.0.0:2379"
+                        + " --listen-metrics-urls=http://0.0.0.0:8080 --log-format=console"
+                        + " --watch-progress-notify-interval=5s")
+                .inPlaceOf(file, file));
+  }
+
+  /** Also after kine's file was deleted. */
+  @Test
+  void theStoreBesideKinesFileIsFoundAgain(@TempDir Path folder) throws Exception {
+    Path file = folder.resolve("state.db");
+    assertThat(config("--endpoint=sqlite://" + file).endpoint())
+        .isEqualTo(new Endpoint.Sqlite(file));
+
+    Path store = Files.createFile(folder.resolve("state.db.rowan"));
+
+    assertThat(config("--endpoint=sqlite://" + file).endpoint())
+        .isEqualTo(new Endpoint.Sqlite(store));
+  }
+
+  /** The start decides between them: Rowan 0.1 began its store in the first. */
+  @Test
+  void kinesDefaultDatabaseIsAnother() throws UsageException {
+    ServerConfig config = config("--endpoint=postgres://u:p@h:5432/");
+
+    assertThat(config.endpoint()).hasToString("postgres://h:5432/rowan");
+    assertThat(config.kine().endpoint()).hasToString("postgres://h:5432/kubernetes");
+  }
+
+  /** Before an empty store begins, kine's data is looked for there. */
+  @ParameterizedTest
+  @CsvSource({
+    "--name=a, ./db/state.db",
+    "--data-dir=d, d/state.db",
+    "--endpoint=postgres://h, postgres://h/kubernetes"
+  })
+  void aServerKnowsWhereKineWouldHaveItsData(String flags, String place) throws UsageException {
+    assertThat(served(flags).kine().endpoint()).hasToString(place);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1:2379, http://127.0.0.1:2379",
+    "tcp://127.0.0.1:1, http://127.0.0.1:1",
+    "http://127.0.0.1:1, http://127.0.0.1:1",
+    ":1, http://0.0.0.0:1",
+    "[::1]:1, http://[::1]:1",
+    "unix:///uds/kine.sock, unix:///uds/kine.sock",
+    "unix://kine.sock, unix://kine.sock",
+  })
+  void addressesHaveTheFormOfGosListeners(String address, String url) throws UsageException {
+    assertThat(config("--listen-address=" + address).addresses().listen())
+        .containsExactly(URI.create(url));
+    assertThat(config("-listen-address " + address).addresses().listen())
+        .containsExactly(URI.create(url));
+  }
+
+  @Test
+  void metricsAddressCanBeSetOrLeftOut() throws UsageException {
+    assertThat(config("--metrics-bind-address=0").addresses().metrics()).isEmpty();
+    assertThat(config("--metrics-bind-address=127.0.0.1:1").addresses().metrics())
+        .containsExactly(URI.create("http://127.0.0.1:1"));
+  }
+
+  @Test
+  void serverCertificateTurnsTlsOn() throws UsageException {
+    String files = "--server-cert-file=/c --server-key-file=/k";
+
+    assertThat(config(files).addresses().listen())
+        .containsExactly(URI.create("https://0.0.0.0:2379"));
+    assertThat(config(files).addresses().metrics())
+        .containsExactly(URI.create("https://0.0.0.0:8080"));
+    assertThat(config(files + " --metrics-ignore-tls-config").addresses().metrics())
+        .containsExactly(URI.create("http://0.0.0.0:8080"));
+    assertThat(config(files + " --listen-address=unix:///s").addresses().listen())
+        .containsExactly(URI.create("unixs:///s"));
+    assertThat(config("--server-cert-file= --server-key-file= --trusted-ca-file=").addresses())
+        .isEqualTo(config("").addresses());
+    assertThatThrownBy(() -> config("--server-cert-file=/c"))
+        .hasMessageContaining("--server-key-file");
+  }
+
+  @Test
+  void aSchemeAloneHasKinesDefaults() throws UsageException {
+    assertThat(said("postgres://", "")).contains("user=postgres", "password=postgres");
+    assertThat(said("mysql://", "")).contains("user=root");
+    assertThat(said("postgres://", "--ca-file=/dev/null"))
+        .contains("password=postgres", "sslmode=verify-full");
+  }
+
+  @Test
+  void tlsFlagsApplyToTheDatabase() throws UsageException {
+    assertThat(said("postgres://u:p@h/d", "--ca-file=/dev/null"))
+        .contains("sslrootcert=/dev/null", "sslmode=verify-full");
+    assertThat(said("postgres://u:p@h/d?sslmode=verify-ca", "--ca-file /dev/null"))
+        .contains("sslrootcert=/dev/null", "sslmode=verify-ca");
+    assertThat(said("postgres://u:p@h/d", "--ca-file=/dev/null --skip-verify"))
+        .contains("sslmode=require")
+        .doesNotContain("sslrootcert");
+    assertThat(said("mysql://u:p@tcp(h:1)/d", "--skip-verify")).contains("sslMode=trust");
+    assertThat(said("jdbc:postgresql://h/d", "--ca-file=/dev/null"))
+        .contains("sslmode=verify-full");
+    assertThat(said("sqlite:///s.db", "--ca-file=/dev/null")).isEqualTo("/s.db");
+  }
+
+  @Test
+  void compactionIsOffByDefault() throws UsageException {
+    assertThat(config("").retention()).isEqualTo(served("--name=default").retention());
+    assertThat(config("--compact-interval=5m --compact-min-retain=7").retention())
+        .isEqualTo(
+            served("--auto-compaction-mode=revision --auto-compaction-retention=7").retention());
+    assertThat(config("--compact-interval=5m --compact-min-retain=0").retention())
+        .isEqualTo(
+            served("--auto-compaction-mode=revision --auto-compaction-retention=1").retention());
+  }
+
+  @Test
+  void flagsTakePrecedenceOverVariables() throws UsageException {
+    Map<String, String> env =
+        Map.of(
+            "KINE_LISTEN_ADDRESS", ":7",
+            "KINE_ENDPOINT", "sqlite:///v.db",
+            "KINE_PORT_2379_TCP", "of a service that is named kine",
+            "KINE_VERSION", "v0.17.6",
+            "ETCD_MAX_TXN_OPS", "9",
+            "HOSTNAME", "pod");
+
+    ServerConfig config = config("--endpoint=sqlite:///f.db", env);
+
+    assertThat(config.addresses().listen()).containsExactly(URI.create("http://0.0.0.0:7"));
+    assertThat(config.endpoint()).isEqualTo(new Endpoint.Sqlite(Path.of("/f.db")));
+    assertThat(config.limits().txnOpsMax()).isEqualTo(9);
+    assertThat(config.name()).isEqualTo("pod");
+    ServerConfig elsewhere = config("", Map.of("ETCD_DATA_DIR", "/d"));
+    assertThat(elsewhere.endpoint()).isEqualTo(new Endpoint.Sqlite(Path.of("/d/rowan.db")));
+    assertThat(elsewhere.kine().endpoint()).hasToString("./db/state.db");
+    assertThat(config("", Map.of("ETCD_DATA_DIR", "d", "ETCD_ENDPOINT", "etcd:2379")).endpoint())
+        .isEqualTo(new Endpoint.Sqlite(Path.of("d/rowan.db")));
+  }
+
+  @Test
+  void flagsWithoutEffectAreLogged() throws UsageException {
+    Invocation.Serve serve =
+        (Invocation.Serve) parse("--datastore-poll-interval=2s --poll-batch-size 5", Map.of());
+
+    assertThat(serve.notes())
+        .extracting(Flags.Note::value)
+        .contains("--datastore-poll-interval, --poll-batch-size");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--identity-provider=aws",
+        "--s3-bucket=b",
+        "--peer-bind-address=:1",
+        "--metrics-enable-profiling",
+        "--nonsense",
+        "--endpoint=nats://h",
+        "--endpoint",
+        "--listen-address=here",
+        "--log-format=xml",
+        "--compact-interval=often",
+        "--compact-batch-size=many",
+        "--debug=perhaps",
+        "argument"
+      })
+  void unsupportedFlagsAndInvalidValuesAreRefused(String line) {
+    String flag = line.replaceFirst("=.*", "");
+
+    assertThatThrownBy(() -> parse(line, Map.of()))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(flag);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--nonsense=1 | --nonsense is unknown or not supported by this version of Rowan",
+        "--nonsense | --nonsense is unknown or not supported by this version of Rowan",
+        "--endpoint | --endpoint needs a value",
+        "-- | \"--\" is not a flag",
+        "--debug=perhaps | --debug: \"perhaps\" is not true or false",
+        "--metrics-enable-profiling=x | --metrics-enable-profiling: \"x\" is not true or false",
+        "--listen-address=here | --listen-address: \"here\" is not host:port",
+        "--log-format=xml | --log-format: \"xml\" is not plain or json",
+        "--compact-interval=often | --compact-interval: \"often\" is not a duration like 100ms, 5s"
+            + " or 1h30m",
+        "--compact-batch-size=many | --compact-batch-size: \"many\" is not a number above 0",
+        "--compact-interval=5m --compact-min-retain=x | --compact-min-retain: \"x\" is not 0 or a"
+            + " number above 0",
+        "--listen-address=h:99999 | --listen-address: \"http://h:99999\" is not a list of URLs like"
+            + " http://127.0.0.1:2379, separated by commas",
+        "--server-cert-file=/c | --server-cert-file and --server-key-file must be used together"
+      })
+  void anErrorNamesTheFlagAndWhatIsExpected(String line, String message) {
+    assertThatThrownBy(() -> parse(line, Map.of()))
+        .isInstanceOf(UsageException.class)
+        .hasMessage(message);
+  }
+
+  @Test
+  void anArgumentThatIsNoFlagIsQuotedUpToItsScheme() {
+    assertThatThrownBy(() -> parse("postgres://u:secret@h/d", Map.of()))
+        .hasMessage("\"postgres://…\" is not a flag");
+  }
+
+  @Test
+  void helpAndVersionAreOfTheCommand() throws Exception {
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    int status = Main.run(List.of("kine", "--x=1"), Map.of(), System.out, new PrintStream(err));
+
+    assertThat(((Invocation.Print) parse("--help", Map.of())).text()).contains("--listen-address");
+    assertThat(((Invocation.Print) parse("-v", Map.of())).text()).isEqualTo(Version.text());
+    assertThat(Help.text()).contains("rowan kine");
+    assertThat(status).isEqualTo(2);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("--x", "rowan kine --help");
+    assertThat(parse("--metrics-enable-profiling=false", Map.of()))
+        .isInstanceOf(Invocation.Serve.class);
+  }
+}

@@ -1,0 +1,73 @@
+package dev.rowan.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Exec;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class MainTest {
+
+  /** A start needs this library when the store's threads run already. */
+  private static final String LATE_LIBRARY = "grpc-inprocess";
+
+  @TempDir Path folder;
+
+  @Test
+  void anErrorDuringTheStartEndsTheProcess() throws Exception {
+    Exec server =
+        Exec.run(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            classPathWithout(LATE_LIBRARY),
+            Main.class.getName(),
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:0");
+
+    assertThat(server.status()).isEqualTo(1);
+    assertThat(server.output()).contains("\"level\":\"fatal\"", "NoClassDefFoundError");
+  }
+
+  /** Half of a manifest must not pass for the whole. */
+  @Test
+  void outputThatCannotBeWrittenIsAFailure() {
+    PrintStream full =
+        new PrintStream(
+            new OutputStream() {
+              @Override
+              public void write(int b) throws IOException {
+                throw new IOException("No space left on device");
+              }
+            },
+            false,
+            UTF_8);
+    var errors = new ByteArrayOutputStream();
+
+    int status =
+        Main.run(List.of("--version"), Map.of(), full, new PrintStream(errors, true, UTF_8));
+
+    assertThat(status).isEqualTo(1);
+    assertThat(errors.toString(UTF_8))
+        .isEqualTo("rowan: the output is not complete: it could not be written\n");
+  }
+
+  private static String classPathWithout(String library) {
+    return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+        .filter(entry -> !entry.contains(library))
+        .collect(Collectors.joining(File.pathSeparator));
+  }
+}

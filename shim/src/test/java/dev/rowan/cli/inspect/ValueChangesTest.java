@@ -1,0 +1,48 @@
+package dev.rowan.cli.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.base.kubernetes.Extremes;
+import org.junit.jupiter.api.Test;
+
+class ValueChangesTest {
+  @Test
+  void itemsWithTheSameNameAreComparedInTheirOrder() {
+    String before =
+        """
+        subjects:
+        - {name: default, namespace: shop}
+        - {name: admin, namespace: shop}
+        - {name: default, namespace: test}
+        """;
+
+    assertThat(ValueChanges.between(before, before.replace("default, namespace: shop", "default")))
+        .containsExactly("subjects[default].namespace: removed, was shop");
+    assertThat(ValueChanges.between(before, before.replace("test", "live")))
+        .containsExactly("subjects[default#2].namespace: test → live");
+  }
+
+  @Test
+  void valuesBeyondALimitAreComparedAsText() {
+    String before = Extremes.aliases().toStringUtf8();
+
+    assertThat(ValueChanges.between(before + "z: old\n", before + "z: new\n"))
+        .containsExactly(
+            "compared as text, because its fields take more than 32 MiB of memory",
+            "after " + (before.length() + 3) + " characters: old → new");
+  }
+
+  /** The paths of all fields together would have 100 GB. */
+  @Test
+  void aLongNameAboveManyFieldsIsShortened() {
+    String before = "{\"" + "k".repeat(1_000_000) + "\":" + Extremes.list("0", 100_000) + "}";
+
+    assertThat(ValueChanges.between(before, before.replace('0', '1')))
+        .hasSize(21)
+        .endsWith("and 99980 more")
+        .first()
+        .asString()
+        .endsWith("kkk[0]: 0 → 1")
+        .hasSizeLessThan(600);
+  }
+}

@@ -1,0 +1,58 @@
+package dev.rowan.net.grpc;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import java.util.concurrent.CompletableFuture;
+
+/** A call whose client reads everything at once until it cancels. */
+public final class TestCall<R> extends ServerCallStreamObserver<R> {
+  /** The first response, or the error. */
+  public final CompletableFuture<R> answer = new CompletableFuture<>();
+
+  private volatile boolean cancelled;
+
+  /** Cancels the call, as the client. */
+  public void cancel() {
+    cancelled = true;
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return cancelled;
+  }
+
+  @Override
+  public boolean isReady() {
+    return true;
+  }
+
+  @Override
+  public void onNext(R response) {
+    answer.complete(response);
+  }
+
+  @Override
+  public void onError(Throwable t) {
+    answer.completeExceptionally(t);
+  }
+
+  @Override
+  public void onCompleted() {}
+
+  @Override
+  public void setOnCancelHandler(Runnable handler) {}
+
+  @Override
+  public void setOnReadyHandler(Runnable handler) {}
+
+  @Override
+  public void setCompression(String compression) {}
+
+  @Override
+  public void disableAutoInboundFlowControl() {}
+
+  @Override
+  public void request(int count) {}
+
+  @Override
+  public void setMessageCompression(boolean enable) {}
+}

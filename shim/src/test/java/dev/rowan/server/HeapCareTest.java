@@ -1,0 +1,48 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class HeapCareTest {
+  private static final long MB = 1L << 20;
+
+  private final AtomicLong used = new AtomicLong();
+  private final AtomicInteger collections = new AtomicInteger();
+  private final HeapCare care = new HeapCare(used::get, collections::incrementAndGet);
+
+  private int collectionsAt(long megabytes) {
+    used.set(megabytes * MB);
+    care.check();
+    return collections.get();
+  }
+
+  @Test
+  void aHeapThatGrowsByAThirdIsCollected() {
+    assertThat(collectionsAt(300)).isZero();
+    assertThat(collectionsAt(400)).isZero();
+    assertThat(collectionsAt(401)).isEqualTo(1);
+    assertThat(collectionsAt(420)).as("while it is collected").isEqualTo(1);
+    assertThat(collectionsAt(330)).isEqualTo(1);
+    assertThat(collectionsAt(441)).isEqualTo(2);
+  }
+
+  @Test
+  void aSmallHeapMayGrowByMore() {
+    assertThat(collectionsAt(10)).isZero();
+    assertThat(collectionsAt(34)).isZero();
+    assertThat(collectionsAt(35)).isEqualTo(1);
+  }
+
+  /** What stays after a collection is in use: it is no reason for the next one. */
+  @Test
+  void aHeapThatStaysLargeIsLeftAlone() {
+    assertThat(collectionsAt(100)).isZero();
+    assertThat(collectionsAt(500)).isEqualTo(1);
+    assertThat(collectionsAt(500)).isEqualTo(1);
+    assertThat(collectionsAt(660)).isEqualTo(1);
+    assertThat(collectionsAt(667)).isEqualTo(2);
+  }
+}

@@ -1,0 +1,62 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Exec;
+import io.netty.channel.epoll.Epoll;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+
+/**
+ * Repeats tests of the ports and of whole servers without epoll, as on macOS. Netty chooses its
+ * transport once, so they run in another JVM.
+ */
+final class NioTransportTest {
+  private static final List<String> TESTS =
+      List.of(
+          "class:dev.rowan.net.grpc.ProtocolsTest",
+          "method:dev.rowan.net.grpc.TlsPortTest#bothProtocolsAreServedOverTls",
+          "class:dev.rowan.server.SharedPortTest",
+          "class:dev.rowan.server.Http2Test",
+          "method:dev.rowan.server.QuorumStoreTest#whatOneMemberAcknowledgedAllOthersRead");
+
+  @Test
+  void portsAndServersWorkOverNio() {
+    Exec tests =
+        Exec.run(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Dio.netty.transport.noNative=true",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+            Runner.class.getName());
+
+    assertThat(tests.status()).as(tests.output()).isZero();
+    assertThat(tests.output()).contains("epoll: false").doesNotContain("Unknown channel option");
+  }
+
+  /** Runs the tests. Its exit status is the number of failures. */
+  static final class Runner {
+    public static void main(String[] arguments) {
+      List<? extends DiscoverySelector> tests =
+          TESTS.stream().map(test -> DiscoverySelectors.parse(test).orElseThrow()).toList();
+      var results = new SummaryGeneratingListener();
+      LauncherFactory.create()
+          .execute(LauncherDiscoveryRequestBuilder.request().selectors(tests).build(), results);
+      var out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+      out.println("epoll: " + Epoll.isAvailable());
+      results.getSummary().printFailuresTo(out);
+      System.exit((int) results.getSummary().getTotalFailureCount());
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.api.http.RawConnection;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** H-1: which pages may call the gateway. */
+class OtherOriginsTest {
+  private static final String OTHER = "Origin: https://other.example\r\n";
+
+  private static Server listing;
+
+  @TempDir Path folder;
+
+  @BeforeAll
+  static void start(@TempDir Path shared) throws Exception {
+    listing = SingleServer.start(shared, "--cors=https://Pages.example:443");
+  }
+
+  @AfterAll
+  static void stop() {
+    listing.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // origin, Sec-Fetch-Site, allowed
+    ",, true",
+    "http://rowan.example:2379,, true",
+    "http://rowan.example:2379, same-origin, true",
+    "https://rowan.example:2379,, true",
+    "https://proxy.example, same-origin, true",
+    "https://pages.example, cross-site, true",
+    "https://pages.example,, true",
+    "https://other.example,, false",
+    "https://other.example, cross-site, false",
+    "http://pages.example, cross-site, false",
+    "https://pages.example.other.example,, false",
+    "http://rowan.example:8080,, false",
+    "http://rowan.example:8080, same-site, false",
+    "http://rowan.example,, false",
+    "http://rowan.example:2379, cross-site, false",
+    "null,, false",
+    "'',, false"
+  })
+  void callsAndUpgradesNeedAnAllowedOrigin(String origin, String site, boolean allowed)
+      throws Exception {
+    String headers =
+        (origin == null ? "" : "Origin: " + origin + "\r\n")
+            + (site == null ? "" : "Sec-Fetch-Site: " + site + "\r\n");
+
+    for (String path : new String[] {"/v3/kv/range", "/v3beta/kv/range", "/%763/kv/range"}) {
+      assertThat(post(listing, path, headers)).contains(allowed ? " 200 " : " 403 ");
+      assertThat(upgrade(listing, path, headers)).contains(allowed ? " 101 " : " 403 ");
+    }
+  }
+
+  @Test
+  void everyOriginIsAllowedByDefaultAsInEtcd() throws Exception {
+    try (Server server = SingleServer.start(folder)) {
+      assertThat(post(server, "/v3/kv/range", OTHER)).contains(" 200 ", "allow-origin: *");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
+  void theConsoleClosesOtherOriginsUnlessTheyAreNamed(String flag, int status) throws Exception {
+    try (Server server = SingleServer.start(folder, "--enable-console", flag)) {
+      assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
+      assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))
+          .isEqualTo(status == 200);
+    }
+  }
+
+  private static String post(Server server, String path, String headers) throws Exception {
+    return send(server, "POST " + path, headers + "Content-Length: 14\r\n\r\n{\"key\":\"YQ==\"}");
+  }
+
+  private static String upgrade(Server server, String path, String headers) throws Exception {
+    return send(
+        server,
+        "GET " + path,
+        headers
+            + "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+            + "Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\n\r\n");
+  }
+
+  /** Returns the head of the response. */
+  private static String send(Server server, String line, String rest) throws Exception {
+    URI url = server.clientUrls().getFirst();
+    try (var connection = new RawConnection(new InetSocketAddress(url.getHost(), url.getPort()))) {
+      return connection
+          .send(line + " HTTP/1.1\r\nHost: rowan.example:2379\r\n" + rest)
+          .readUntil("\r\n\r\n");
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** CL-1: tools that know etcd's members by their peer URLs find some. */
+class PeerUrlsTest {
+  @TempDir Path folder;
+
+  private String members(String... flags) throws Exception {
+    try (Server server = SingleServer.start(folder, flags);
+        HttpClient client = HttpClient.newHttpClient()) {
+      URI list = server.clientUrls().getFirst().resolve("/v3/cluster/member/list");
+      HttpRequest request =
+          HttpRequest.newBuilder(list).POST(HttpRequest.BodyPublishers.ofString("{}")).build();
+      return client.send(request, BodyHandlers.ofString()).body();
+    }
+  }
+
+  @Test
+  void aSingleServerListsWhatEtcdWouldList() throws Exception {
+    assertThat(members()).contains("\"peerURLs\":[\"http://localhost:2380\"]");
+    assertThat(members("--initial-advertise-peer-urls=http://10.0.0.1:2380,http://10.0.0.2:2380"))
+        .contains("\"peerURLs\":[\"http://10.0.0.1:2380\",\"http://10.0.0.2:2380\"]");
+  }
+}

@@ -1,0 +1,101 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.cli.Main;
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.sqlite.MemberFile;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the commands read from the file of a quorum's member. */
+class StoppedMemberTest {
+  private static final ByteString NOTE = ByteString.copyFromUtf8("note");
+  private static final Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
+
+  @TempDir Path folder;
+
+  private MemberFile open() throws LogException {
+    return MemberFile.open(folder.resolve("rowan.db"), 7);
+  }
+
+  /** At noon the greeting was "hello", and a minute later "bye". Only that isn't compacted. */
+  @BeforeEach
+  void fill() throws Exception {
+    try (MemberFile file = open()) {
+      file.keepHistory(List.of());
+      Batches batches = new Batches(file.log().head());
+      LogRow hello = batches.put("greeting", "hello");
+      file.append(batches.at(NOON, hello), NOTE);
+      file.append(batches.at(NOON.plusSeconds(60), batches.put("greeting", "bye")), NOTE);
+      file.append(batches.compact(3), NOTE);
+      file.move(new long[] {hello.id()}, new long[] {3});
+    }
+  }
+
+  /** Runs a command. Returns all that it prints. */
+  private static String run(String... args) {
+    var printed = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+    int _ = Main.run(List.of(args), Map.of(), out, out);
+    return printed.toString(StandardCharsets.UTF_8);
+  }
+
+  private String url(String file) {
+    return "sqlite://" + folder.resolve(file);
+  }
+
+  @Test
+  void storeIsCopiedAsItWas() {
+    String copied = run("copy", url("rowan.db"), url("copy.db"), "--at=2025-06-01T12:00:30Z");
+
+    assertThat(copied).contains("copied");
+    assertThat(run("show", "greeting", "--endpoint=" + url("copy.db"))).isEqualTo("hello\n");
+  }
+
+  @Test
+  void storeIsExportedAsItWas() {
+    String file = folder.resolve("backup.db").toString();
+
+    assertThat(run("export", file, "--at=2", "--data-dir=" + folder)).startsWith("exported");
+
+    assertThat(run("restore", file, "--endpoint=" + url("copy.db"))).contains("restored");
+    assertThat(run("show", "greeting", "--endpoint=" + url("copy.db"))).isEqualTo("hello\n");
+  }
+
+  @Test
+  void changesAreShown() {
+    assertThat(run("history", "greeting", "--data-dir=" + folder))
+        .contains("2025-06-01T12:00:00Z  revision 2  created, 5 bytes");
+  }
+
+  @Test
+  void momentsAfterItsLastChangeAreRefused() {
+    String end = "ends with revision 3 (2025-06-01T12:01:00Z), and the others may have later ones";
+
+    assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=4")).contains(end);
+    assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=1h")).contains(end);
+    assertThat(run("deleted", "--since=1h", "--data-dir=" + folder)).contains(end);
+    assertThat(run("copy", url("rowan.db"), url("copy.db")))
+        .contains("or name an earlier moment with --at");
+  }
+
+  @Test
+  void memberThatRunsIsRefused() throws Exception {
+    try (MemberFile _ = open()) {
+      assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=2")).contains("is in use by");
+      assertThat(run("history", "greeting", "--data-dir=" + folder)).contains("is in use by");
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package dev.rowan.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.Documents;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** docs/configuration.md lists all flags. */
+class DocumentedFlagsTest {
+  @Test
+  void flagsAreThoseOfTheCode() throws IOException {
+    List<List<String>> expected = new ArrayList<>();
+    for (Flag.Group group : Flag.Group.values()) {
+      Stream.of(Flag.values())
+          .filter(flag -> flag.group == group && flag.isServed())
+          .map(flag -> List.of("`" + flag.dashed() + "`", fallback(flag), flag.help))
+          .forEach(expected::add);
+    }
+
+    assertThat(Documents.table(Documents.CONFIGURATION, "Flags"))
+        .containsExactlyElementsOf(expected);
+  }
+
+  private static String fallback(Flag flag) {
+    return flag.fallback.isEmpty() ? "-" : flag.fallback;
+  }
+
+  /** Brackets contain the values that refused flags may have. */
+  @Test
+  void otherFlagsOfEtcdAreThoseOfTheCode() throws IOException {
+    String section = Documents.section(Documents.CONFIGURATION, "Other flags of etcd");
+
+    assertThat(section).contains(sentence(Flag.Support.NO_MEANING));
+    assertThat(section).contains(sentence(Flag.Support.NOT_SERVED));
+  }
+
+  private static String sentence(Flag.Support support) {
+    return Stream.of(Flag.values())
+        .filter(flag -> flag.support == support)
+        .map(flag -> "`" + flag.dashed() + "`" + idleValues(flag))
+        .collect(Collectors.joining(", ", ": ", "."));
+  }
+
+  private static String idleValues(Flag flag) {
+    boolean any = flag.support == Flag.Support.NOT_SERVED && !flag.idleValues.isEmpty();
+    return !any ? "" : " (" + String.join(", ", flag.idleValues) + ")";
+  }
+}

@@ -1,0 +1,107 @@
+package dev.rowan.store.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.store.lease.Lessor;
+import dev.rowan.store.lease.Lessor.Lease;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** L-8: nobody could renew a lease in a stall, so that no holder is to blame. */
+final class LeaseGraceTest {
+  private static final long TTL_SECONDS = 1;
+
+  private final Lessor leases = new Lessor(System::nanoTime);
+  private final LeaseGrace grace = new LeaseGrace(leases);
+
+  private Lease lease() {
+    leases.grant(7, TTL_SECONDS, 0);
+    return Objects.requireNonNull(leases.find(7));
+  }
+
+  private static void awaitMoreThanItsTime() {
+    long began = System.nanoTime();
+    await().until(() -> System.nanoTime() - began > 2 * LeaseGrace.STALLED.toNanos());
+  }
+
+  @Test
+  void workThatHungAndThenFailedIsExcusedFromItsBeginning() {
+    Lease lease = lease();
+    grace.workBegins();
+    awaitMoreThanItsTime();
+    grace.failed();
+
+    grace.excuse();
+
+    assertThat(leases.ended(lease)).isFalse();
+    assertThat(grace.lasts()).isTrue();
+    grace.committed();
+    assertThat(grace.lasts()).isFalse();
+    assertThat(leases.ended(lease)).isFalse();
+  }
+
+  @Test
+  void workThatHungInAReadIsExcusedToo() {
+    Lease lease = lease();
+    grace.workBegins();
+    awaitMoreThanItsTime();
+    grace.workEnds();
+
+    grace.workBegins();
+    grace.excuse();
+
+    assertThat(leases.ended(lease)).isFalse();
+    assertThat(grace.lasts()).isTrue();
+  }
+
+  @Test
+  void silenceIsExcusedUntilSomethingIsHeard() {
+    Lease lease = lease();
+    grace.asked();
+    awaitMoreThanItsTime();
+    grace.workBegins();
+    grace.excuse();
+    assertThat(leases.ended(lease)).isFalse();
+    assertThat(grace.lasts()).as("no append need show that it is over").isFalse();
+
+    grace.heard();
+
+    await()
+        .until(() -> {
+          grace.workBegins();
+          grace.excuse();
+          return leases.ended(lease);
+        });
+  }
+
+  @Test
+  void timeWithoutWorkIsNoStall() {
+    Lease lease = lease();
+    grace.workBegins();
+    grace.workEnds();
+    awaitMoreThanItsTime();
+
+    grace.workBegins();
+    grace.excuse();
+
+    assertThat(leases.ended(lease)).isTrue();
+    assertThat(grace.lasts()).isFalse();
+  }
+
+  /** A quorum's leader that is replaced sees no append, and may lead again days later. */
+  @Test
+  void anInstanceThatDoesNotAppendKnowsOfNoOutage() {
+    Lease lease = lease();
+    grace.workBegins();
+    awaitMoreThanItsTime();
+    grace.workEnds();
+
+    grace.notAppending();
+
+    assertThat(grace.lasts()).isFalse();
+    grace.workBegins();
+    grace.excuse();
+    assertThat(leases.ended(lease)).isTrue();
+  }
+}

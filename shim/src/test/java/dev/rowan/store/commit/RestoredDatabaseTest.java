@@ -1,0 +1,58 @@
+package dev.rowan.store.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup takes the place of a shared database while an instance runs. */
+final class RestoredDatabaseTest {
+  private static final Duration END_MAX = Duration.ofSeconds(30);
+
+  @TempDir Path folder;
+
+  /** When the backup was made, the row that is pruned was the newest of its key. */
+  @Test
+  void nothingIsPrunedInABackup() throws Exception {
+    Endpoint.Sqlite served = (Endpoint.Sqlite) Endpoint.parse("", folder);
+    try (SmallStore store = new SmallStore(folder)) {
+      store.put("a", "1");
+    }
+    Path copy = Files.copy(served.file(), folder.resolve("backup.db"));
+    CompletableFuture<Throwable> end = new CompletableFuture<>();
+    try (RevisionLog log = served.open(true);
+        RevisionLog backup = new Endpoint.Sqlite(copy).open(true)) {
+      AtomicReference<RevisionLog> database = new AtomicReference<>(log);
+      try (SmallStore store = new SmallStore(shared(database), end::complete)) {
+        store.put("a", "2");
+        store.compact(3);
+        database.set(backup);
+
+        assertThatThrownBy(() -> store.prune(1)).isSameAs(EtcdError.STOPPED.exception());
+      }
+      assertThat(end).succeedsWithin(END_MAX).isInstanceOf(LogException.Corrupt.class);
+      assertThat(backup.rows(new long[] {RowId.of(2, 0)})).doesNotContainNull();
+    }
+  }
+
+  private static RevisionLog shared(AtomicReference<RevisionLog> database) {
+    return ChangedLog.of((method, arguments) -> {
+      return switch (method.getName()) {
+        case "shared" -> true;
+        case "close" -> null;
+        default -> method.invoke(database.get(), arguments);
+      };
+    });
+  }
+}

@@ -1,0 +1,220 @@
+package dev.rowan.store.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.telemetry.metrics.Metrics;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A database that does the one thing and not the other: what is told of each. */
+final class SequencerOutageTest {
+  private static final Duration TTL_AND_MORE = Duration.ofMillis(1500);
+
+  @TempDir Path folder;
+  private final AtomicInteger failures = new AtomicInteger();
+
+  /** What the next appends throw instead of appending. */
+  private final Queue<LogException> thrown = new ConcurrentLinkedQueue<>();
+
+  @Test
+  void writesThatSucceedDoNotEndAnOutageOfReads() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      sequencer.reads().failed(unavailable());
+
+      put(sequencer);
+
+      assertThat(sequencer.reads().over()).as("it lasted until now").isTrue();
+    }
+  }
+
+  @Test
+  void writesThatFailAreNoOutageOfReads() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      failures.set(3);
+
+      put(sequencer);
+
+      assertThat(failures).hasNegativeValue();
+      assertThat(sequencer.reads().over()).as("there was one").isFalse();
+    }
+  }
+
+  /** L-8: nobody could renew it, so that no holder is to blame. */
+  @Test
+  void leaseDoesNotEndForATimeInWhichNothingCouldBeCommitted() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
+      LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
+      long lease = sequencer.submit(new Command.LeaseGrant(request)).get().getID();
+      failures.set(Integer.MAX_VALUE);
+      CompletableFuture<?> waiting = sequencer.submit(put());
+      long began = System.nanoTime();
+      await()
+          .until(() -> {
+            sequencer.refuseLate(System.nanoTime());
+            return waiting.isDone() && System.nanoTime() - began > TTL_AND_MORE.toNanos();
+          });
+
+      int left = failures.get();
+      Command.ExpireLeases expire = new Command.ExpireLeases(10, Duration.ZERO);
+      CompletableFuture<Integer> ended = sequencer.submit(expire);
+      await().until(() -> ended.isDone() || failures.get() < left);
+      failures.set(0);
+
+      assertThat(ended.get()).isZero();
+      LeaseTimeToLiveRequest asked = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+      assertThat(sequencer.submit(new Command.LeaseTimeToLive(asked)).get().getTTL())
+          .isNotNegative();
+    }
+  }
+
+  /** Nobody writes any more: what ends leases finds out by itself that the log takes appends. */
+  @Test
+  void leaseEndsAfterAnOutageWithoutAWrite() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
+      LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
+      sequencer.submit(new Command.LeaseGrant(request)).get();
+      failures.set(Integer.MAX_VALUE);
+      CompletableFuture<?> waiting = sequencer.submit(put());
+      await()
+          .until(() -> {
+            sequencer.refuseLate(System.nanoTime());
+            return waiting.isDone();
+          });
+      failures.set(0);
+
+      await().until(() -> sequencer.submit(new Command.ExpireLeases(10, Duration.ZERO)).get() == 1);
+    }
+  }
+
+  /**
+   * Another instance has written, and whether the batch is in the log can't be told. What the other
+   * one wrote may be read before the next batch, which must not expect to find it then.
+   */
+  @Test
+  void writesContinueAfterAnOutcomeThatNobodyKnows() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      thrown.add(new LogException.UnknownOutcome("expected by the test", new IOException()));
+      thrown.add(new LogException.Conflict("expected by the test"));
+
+      assertThatThrownBy(() -> put(sequencer))
+          .cause()
+          .isInstanceOfSatisfying(
+              EtcdException.class,
+              refusal -> assertThat(refusal.error()).isEqualTo(EtcdError.TIMED_OUT));
+
+      put(sequencer);
+    }
+  }
+
+  @Test
+  void aFullDiskKeepsNobodyFromReading() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      LeaseGrantRequest granted = LeaseGrantRequest.newBuilder().setID(7).setTTL(100).build();
+      sequencer.submit(new Command.LeaseGrant(granted)).get();
+      thrown.addAll(
+          Collections.nCopies(4, new LogException.Full("expected by the test", new IOException())));
+
+      assertThatThrownBy(() -> put(sequencer)).hasCause(EtcdError.NO_SPACE.exception());
+      AlarmRequest alarms = AlarmRequest.getDefaultInstance();
+      assertThat(sequencer.submit(new Command.Alarm(alarms)).get().getAlarmsList()).isEmpty();
+      LeaseKeepAliveRequest renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
+      assertThat(sequencer.submit(new Command.LeaseKeepAlive(renewal)).get().getTTL())
+          .isEqualTo(100);
+      assertThatThrownBy(() -> put(sequencer)).hasCause(EtcdError.NO_SPACE.exception());
+
+      assertThat(thrown).isEmpty();
+      put(sequencer);
+    }
+  }
+
+  private static LogException unavailable() {
+    return new LogException.Unavailable("expected by the test", new IOException());
+  }
+
+  private Sequencer sequencer(RevisionLog log) throws LogException {
+    return sequencer(log, Duration.ofSeconds(30));
+  }
+
+  private Sequencer sequencer(RevisionLog log, Duration timeout) throws LogException {
+    RevisionLog failing = failing(log);
+    SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false);
+    StoreState loaded =
+        StoreState.load(
+            failing,
+            new ValueCache(failing, 1 << 20),
+            new AuthStore(tokens),
+            System::nanoTime,
+            Duration.ZERO);
+    Sequencer sequencer =
+        new Sequencer(
+            failing,
+            loaded,
+            Identity.of(loaded.head().clusterId(), 1, 2),
+            (view, changes) -> {},
+            new Metrics("test"),
+            timeout,
+            Assertions::fail);
+    sequencer.start();
+    return sequencer;
+  }
+
+  /** The same log, of which as many appends fail as the test wants. */
+  private RevisionLog failing(RevisionLog log) {
+    return ChangedLog.of((method, arguments) -> {
+      if (method.getName().equals("append")) {
+        LogException next = thrown.poll();
+        if (next != null) {
+          throw next;
+        }
+        if (failures.getAndDecrement() > 0) {
+          throw unavailable();
+        }
+      }
+      return method.invoke(log, arguments);
+    });
+  }
+
+  private static void put(Sequencer sequencer) throws Exception {
+    sequencer.submit(put()).get(30, TimeUnit.SECONDS);
+  }
+
+  private static Command.Put put() {
+    PutRequest request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    return new Command.Put(request);
+  }
+}

@@ -1,0 +1,202 @@
+package dev.rowan.store.commit;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.index.Garbage;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.telemetry.metrics.Metrics;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
+
+/** A store over a SQLite file that is written, compacted and pruned step by step. */
+public final class SmallStore implements AutoCloseable {
+  public static final long MEMBER = 9;
+  private static final Duration CALL_MAX = Duration.ofSeconds(30);
+
+  public final RevisionLog log;
+  public final StoreState state;
+  public final Sequencer sequencer;
+  private final boolean keeps;
+  private BiConsumer<KeyIndexView, List<Change>> listener = (view, changes) -> {};
+
+  public SmallStore(Path folder) throws LogException {
+    this(Endpoint.parse("", folder).open(true));
+  }
+
+  /** Takes a log over. */
+  public SmallStore(RevisionLog log) throws LogException {
+    this(log, null, Assertions::fail);
+  }
+
+  /** A store that keeps the pruned rows of all keys. */
+  public static SmallStore keeping(Path folder) throws LogException {
+    return keeping(folder, List.of());
+  }
+
+  /**
+   * A store with a history.
+   *
+   * @param excluded prefixes of keys whose pruned rows the test doesn't keep
+   */
+  public static SmallStore keeping(Path folder, List<ByteString> excluded) throws LogException {
+    RevisionLog log = Endpoint.parse("", folder).open(true);
+    return new SmallStore(log, log.keepHistory(excluded), Assertions::fail);
+  }
+
+  /**
+   * Takes a log over.
+   *
+   * @param fatal gets an error that would end the process
+   */
+  SmallStore(RevisionLog log, Consumer<Throwable> fatal) throws LogException {
+    this(log, null, fatal);
+  }
+
+  private SmallStore(RevisionLog log, @Nullable History history, Consumer<Throwable> fatal)
+      throws LogException {
+    this.log = log;
+    this.keeps = history != null;
+    state =
+        StoreState.load(
+            log,
+            new ValueCache(log, 1 << 20),
+            new AuthStore(new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false)),
+            System::nanoTime,
+            Duration.ZERO);
+    sequencer =
+        new Sequencer(
+            log,
+            state,
+            Identity.of(state.head().clusterId(), 1, 2),
+            (view, changes) -> listener.accept(view, changes),
+            new Metrics("test"),
+            CALL_MAX,
+            fatal);
+    if (history != null) {
+      sequencer.keepIn(history);
+    }
+    sequencer.start();
+  }
+
+  /** Told of later commits. */
+  public void listen(BiConsumer<KeyIndexView, List<Change>> newListener) {
+    listener = newListener;
+  }
+
+  public KeyIndexView view() {
+    return state.index().view();
+  }
+
+  /** The newest row of each key. */
+  public long[] visible() {
+    List<Long> ids = new ArrayList<>();
+    view()
+        .forEachLive(
+            new byte[0],
+            null,
+            (entry, id) -> {
+              ids.add(id);
+              return true;
+            });
+    return ids.stream().mapToLong(Long::longValue).toArray();
+  }
+
+  /** Carries out a command; a refusal is thrown. */
+  public <R> R run(Command<R> command) {
+    return await(sequencer.submit(command));
+  }
+
+  public static <R> R await(CompletableFuture<R> answer) {
+    try {
+      return answer.get(CALL_MAX.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof RuntimeException refusal) {
+        throw refusal;
+      }
+      throw new AssertionError(e);
+    } catch (InterruptedException | TimeoutException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  public void put(String key, String value) {
+    put(key, value, 0);
+  }
+
+  public void put(String key, String value, long leaseId) {
+    run(new Command.Put(request(key, value).setLease(leaseId).build()));
+  }
+
+  public static PutRequest.Builder request(String key, String value) {
+    return PutRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFromUtf8(value));
+  }
+
+  public static RequestOp op(PutRequest.Builder put) {
+    return RequestOp.newBuilder().setRequestPut(put).build();
+  }
+
+  public void delete(String key) {
+    run(new Command.DeleteRange(deletion(key)));
+  }
+
+  public static DeleteRangeRequest deletion(String key) {
+    return DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+  }
+
+  public void compact(long revision) {
+    await(submit(revision));
+  }
+
+  /** Has a compaction wait for its turn. */
+  public CompletableFuture<CompactionResponse> submit(long revision) {
+    CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
+    return sequencer.submit(new Command.Compact(request));
+  }
+
+  /** Prunes what the last compaction made garbage, or about so many rows of it. */
+  public void prune(int rowsMax) {
+    long compactRevision = view().compactRevision();
+    Garbage garbage = garbage(rowsMax);
+    if (garbage.ids().length > 0) {
+      run(new Command.Prune(garbage, 0, garbage.units(), compactRevision));
+    }
+  }
+
+  /** What the last compaction made garbage, or about so many rows of it. */
+  public Garbage garbage(int rowsMax) {
+    return view().garbage(view().compactRevision(), null, rowsMax, keeps ? key -> true : null);
+  }
+
+  @Override
+  public void close() {
+    sequencer.close();
+    log.close();
+  }
+}

@@ -1,0 +1,230 @@
+package dev.rowan.store.compaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.commit.SmallStore;
+import io.grpc.stub.StreamObserver;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PrunerTest {
+  @TempDir Path folder;
+
+  private static Pruner pruner(SmallStore store, ScheduledThreadPoolExecutor timer, int rowsMax) {
+    return pruner(store, timer, rowsMax, null);
+  }
+
+  private static Pruner pruner(
+      SmallStore store,
+      ScheduledThreadPoolExecutor timer,
+      int rowsMax,
+      @Nullable Predicate<byte[]> kept) {
+    return pruner(store, timer, rowsMax, _ -> Duration.ZERO, kept);
+  }
+
+  private static Pruner pruner(
+      SmallStore store,
+      ScheduledThreadPoolExecutor timer,
+      int rowsMax,
+      Pruner.Delay delay,
+      @Nullable Predicate<byte[]> kept) {
+    return new Pruner(
+        store.state.index(),
+        store.sequencer,
+        timer,
+        rowsMax,
+        Duration.ZERO,
+        delay,
+        () -> store.view().compactRevision(),
+        kept);
+  }
+
+  /** Keys and rows are deleted in different orders, a few at a time, while the store is written. */
+  @Test
+  void onlyWhatCanBeReadIsLeft() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      for (int i = 0; i < 40; i++) {
+        store.put("k" + i % 7, "" + i);
+        store.put("once" + i, "");
+        store.delete("once" + i);
+      }
+      long compactRevision = store.view().revision() - 1;
+      store.compact(compactRevision);
+      long[] before = store.view().garbage(compactRevision, null, Integer.MAX_VALUE).ids();
+
+      pruner(store, timer, 3).compacted();
+      store.put("k0", "meanwhile");
+
+      await().until(() -> store.view().garbage(compactRevision, null, 1).ids().length == 0);
+      assertThat(before).hasSizeGreaterThan(100).isSorted();
+      await().until(() -> store.log.rows(before).stream().allMatch(Objects::isNull));
+      assertThat(store.view().count(new byte[0], null)).isEqualTo(7);
+      assertThat(store.log.rows(store.visible())).doesNotContainNull().hasSize(7);
+    }
+  }
+
+  /** One transaction moves fewer of them than a step asks for. */
+  @Test
+  void largeRowsMoveIntoTheHistoryOneAfterTheOther() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      String large = "x".repeat(3 << 19);
+      for (int i = 0; i < 14; i++) {
+        store.put("a", large);
+      }
+      long compactRevision = store.view().revision();
+      store.compact(compactRevision);
+      long[] garbage = store.garbage(Integer.MAX_VALUE).ids();
+
+      pruner(store, timer, 1_000, _ -> true).compacted();
+
+      await().until(() -> store.garbage(1).ids().length == 0);
+      assertThat(Objects.requireNonNull(store.log.history()).rows(garbage))
+          .hasSize(13)
+          .doesNotContainNull();
+    }
+  }
+
+  /** A second run would go on next to later compactions, and forget rows that are still stored. */
+  @Test
+  void clientThatBeginsToWaitDuringTheFirstStepStartsNoSecondRun() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      AtomicInteger searches = new AtomicInteger();
+      Semaphore waiting = new Semaphore(0);
+      Predicate<byte[]> kept =
+          _ -> {
+            if (searches.incrementAndGet() == 1) {
+              waiting.acquireUninterruptibly();
+            }
+            return true;
+          };
+      Pruner pruner = pruner(store, timer, 1, kept);
+      Reply reply = new Reply();
+
+      pruner.compacted();
+      await().until(() -> searches.get() == 1);
+      pruner.afterPruning(reply).onNext("compacted");
+      waiting.release();
+
+      await().until(() -> reply.completed);
+      assertThat(searches).hasValue(1);
+    }
+  }
+
+  @Test
+  void runThatIsScheduledTwiceBeginsOnce() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      AtomicInteger searches = new AtomicInteger();
+      Pruner pruner = pruner(store, timer, 1, _ -> searches.incrementAndGet() > 0);
+      Semaphore scheduled = new Semaphore(0);
+      Reply reply = new Reply();
+
+      timer.execute(scheduled::acquireUninterruptibly);
+      pruner.compacted();
+      pruner.afterPruning(reply).onNext("compacted");
+      scheduled.release();
+
+      await().until(() -> reply.completed);
+      assertThat(searches).hasValue(1);
+    }
+  }
+
+  @Test
+  void clientThatWaitsBringsADelayedRunForward() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      Pruner pruner =
+          pruner(store, timer, 1, awaited -> awaited ? Duration.ZERO : Duration.ofDays(1), null);
+      Reply reply = new Reply();
+
+      pruner.compacted();
+      pruner.afterPruning(reply).onNext("compacted");
+
+      await().until(() -> reply.completed);
+      assertThat(store.log.rows(new long[] {RowId.of(2, 0)})).containsOnlyNulls();
+    }
+  }
+
+  @Test
+  void replyThatFailsDoesNotHoldUpOthers() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.compact(2);
+      Pruner pruner = pruner(store, timer, 1);
+      Reply failing =
+          new Reply() {
+            @Override
+            public void onNext(String response) {
+              throw new IllegalStateException("the call is closed");
+            }
+          };
+      Reply reply = new Reply();
+
+      try (var _ = pruner.hold()) {
+        pruner.afterPruning(failing).onNext("compacted");
+        pruner.afterPruning(reply).onNext("compacted");
+      }
+
+      await().until(() -> reply.completed);
+    }
+  }
+
+  private static class Reply implements StreamObserver<String> {
+    volatile boolean completed;
+
+    @Override
+    public void onNext(String response) {}
+
+    @Override
+    public void onError(Throwable t) {}
+
+    @Override
+    public void onCompleted() {
+      completed = true;
+    }
+  }
+
+  @Test
+  void holdKeepsWhatLaterCompactionsMakeUnreadable() throws Exception {
+    try (SmallStore store = new SmallStore(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      Pruner pruner = pruner(store, timer, 100);
+      store.put("a", "1");
+      store.put("a", "2");
+      long[] replaced = {RowId.of(2, 0)};
+
+      try (var _ = pruner.hold()) {
+        pruner.hold().close();
+        store.compact(3);
+        pruner.compacted();
+        assertThat(timer.getTaskCount()).isZero();
+      }
+
+      await().until(() -> store.log.rows(replaced).getFirst() == null);
+    }
+  }
+}

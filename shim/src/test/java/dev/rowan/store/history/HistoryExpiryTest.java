@@ -1,0 +1,236 @@
+package dev.rowan.store.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.SmallStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HistoryExpiryTest {
+  @TempDir Path folder;
+
+  /** Fills a history with a key's values of a minute ago, from revision 2 on. */
+  private void fill(int values) throws LogException {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+      History history = log.keepHistory(List.of());
+      Batches batches = new Batches(log.head());
+      LogRow[] rows =
+          IntStream.rangeClosed(0, values)
+              .mapToObj(i -> batches.put("a", "value " + i))
+              .toArray(LogRow[]::new);
+      log.append(batches.at(Instant.now().minusSeconds(60), rows));
+      log.append(batches.compact(batches.head().revision()));
+      for (int moved = 0; moved < values; moved += 100) {
+        history.move(
+            Arrays.stream(rows, moved, moved + 100).mapToLong(LogRow::id).toArray(),
+            Arrays.stream(rows, moved, moved + 100).mapToLong(row -> row.revision() + 1).toArray());
+      }
+    }
+  }
+
+  /** Fills a history with a row for each of the last hours. The last put is of {@code newest}. */
+  private void fillHours(int hours, Instant newest) throws LogException {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+      History history = log.keepHistory(List.of());
+      Batches batches = new Batches(log.head());
+      List<LogRow> rows = new ArrayList<>();
+      for (int i = hours; i > 0; i--) {
+        LogRow row = batches.put("a", "value");
+        log.append(batches.at(Instant.now().minus(Duration.ofHours(i)), row));
+        rows.add(row);
+      }
+      log.append(batches.at(newest, batches.put("a", "newest")));
+      log.append(batches.compact(batches.head().revision()));
+      history.move(
+          rows.stream().mapToLong(LogRow::id).toArray(),
+          rows.stream().mapToLong(row -> row.revision() + 1).toArray());
+    }
+  }
+
+  /** A clock that has run for long enough to be trusted. */
+  private static SteadyClock steadyClock() {
+    AtomicLong earlierMillis = new AtomicLong(SteadyClock.STEADY_AFTER.toMillis());
+    SteadyClock clock =
+        new SteadyClock(
+            () -> System.currentTimeMillis() - earlierMillis.get(),
+            () -> System.nanoTime() - 1_000_000 * earlierMillis.get());
+    earlierMillis.set(0);
+    return clock;
+  }
+
+  private static HistoryExpiry expiry(
+      SmallStore store,
+      @Nullable HistoryConfig config,
+      Executor readers,
+      ScheduledThreadPoolExecutor timer,
+      SteadyClock clock) {
+    return new HistoryExpiry(store.log, config, store.sequencer, () -> true, readers, timer, clock);
+  }
+
+  private static HistoryConfig config(Duration retention, long quotaBytes) {
+    return new HistoryConfig(retention, quotaBytes, new KeptKeys(List.of()));
+  }
+
+  private static History history(SmallStore store) {
+    return Objects.requireNonNull(store.log.history());
+  }
+
+  @Test
+  void rowsLeaveAfterTheRetention() throws Exception {
+    fill(600);
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      assertThat(history(store).state().bytes()).isPositive();
+      HistoryConfig config = config(Duration.ofMillis(1), Long.MAX_VALUE);
+      HistoryExpiry expiry = expiry(store, config, timer, timer, steadyClock());
+
+      await()
+          .until(() -> {
+            expiry.check();
+            return history(store).state().bytes() == 0;
+          });
+    }
+  }
+
+  @Test
+  void theOldestRowsLeaveWhileTheHistoryIsTooLarge() throws Exception {
+    fill(3_000);
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      long quota = history(store).state().bytes() / 2;
+      HistoryConfig config = config(Duration.ofDays(1), quota);
+
+      expiry(store, config, timer, timer, steadyClock()).check();
+
+      await().until(() -> history(store).state().bytes() <= quota);
+      History.State left = history(store).state();
+      assertThat(left.bytes()).isPositive();
+      PastStore past = new PastStore(store.log, store.state.index(), store.state.values(), null);
+      assertThat(PastModel.read(past, left.completeFrom(), 10))
+          .containsExactly("a=value " + (left.completeFrom() - 2));
+    }
+  }
+
+  /** Otherwise a store that is always written to could fill it faster. */
+  @Test
+  void aHistoryThatIsTooLargeShrinksWithoutPauses() throws Exception {
+    fill(3_000);
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor reader = new ScheduledThreadPoolExecutor(1);
+        ScheduledThreadPoolExecutor pauses = new ScheduledThreadPoolExecutor(1)) {
+      pauses.shutdown();
+      HistoryConfig config = config(Duration.ofDays(1), 1);
+
+      expiry(store, config, reader, pauses, steadyClock()).check();
+
+      await().until(() -> history(store).state().bytes() == 0);
+    }
+  }
+
+  @Test
+  void theOldestRowsLeaveWhenWritesFindNoSpace() throws Exception {
+    fill(3_000);
+    RevisionLog log = Endpoint.parse("", folder).open(true);
+    RevisionLog full =
+        ChangedLog.of((method, arguments) -> {
+          if (method.getName().equals("append")) {
+            throw new LogException.Full("expected by the test", new IOException());
+          }
+          return method.invoke(log, arguments);
+        });
+    try (SmallStore store = new SmallStore(full);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      long before = history(store).state().bytes();
+      HistoryConfig config = config(Duration.ofDays(1), Long.MAX_VALUE);
+      assertThatThrownBy(() -> store.put("b", "1")).hasMessageContaining("space exceeded");
+
+      expiry(store, config, timer, timer, steadyClock()).check();
+
+      await().until(() -> history(store).state().bytes() <= before * 9 / 10);
+      assertThat(history(store).state().bytes()).isPositive();
+    }
+  }
+
+  /** In a store that is older than the retention, something is always due. */
+  @Test
+  void quotaHoldsWhileOtherRowsAreDue() throws Exception {
+    fillHours(600, Instant.now());
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      long quota = history(store).state().bytes() / 4;
+      HistoryExpiry expiry =
+          expiry(store, config(Duration.ofHours(590), quota), timer, timer, steadyClock());
+
+      expiry.check();
+
+      await().until(() -> history(store).state().bytes() <= quota);
+      await().until(() -> expiry.bytes() == history(store).state().bytes());
+    }
+  }
+
+  @Test
+  void rowsThatGetNoMoreCompanyLeaveAfterADay() throws Exception {
+    fillHours(30, Instant.now());
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      expiry(store, null, timer, timer, steadyClock()).check();
+
+      await().until(() -> history(store).state().completeFrom() > 2);
+      assertThat(history(store).state().bytes()).isPositive();
+    }
+  }
+
+  /** It may be years ahead after a boot. */
+  @Test
+  void nothingExpiresByAClockThatHasJustStarted() throws Exception {
+    fillHours(30, Instant.now());
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      History.State before = history(store).state();
+      SteadyClock clock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
+      HistoryConfig config = config(Duration.ofMillis(1), Long.MAX_VALUE);
+
+      expiry(store, config, Runnable::run, timer, clock).check();
+
+      store.run(new Command.ExpireHistory(0, 1)); // runs after whatever the check submitted
+      assertThat(history(store).state()).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void timesOfAClockThatWasAheadBecomeUnknown() throws Exception {
+    fillHours(2, Instant.now().plus(Duration.ofDays(3_650)));
+    try (SmallStore store = SmallStore.keeping(folder);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      HistoryConfig config = config(Duration.ofDays(1), Long.MAX_VALUE);
+
+      expiry(store, config, timer, timer, steadyClock()).check();
+
+      await().until(() -> history(store).times(new long[] {4})[0] == 0);
+      assertThat(history(store).times(new long[] {3})[0]).isPositive();
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package dev.rowan.store.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.proto.rowanpb.ValueForm;
+import dev.rowan.store.commit.SmallStore;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RowFormsTest {
+  @TempDir Path folder;
+
+  private static PastStore past(SmallStore store) {
+    return new PastStore(store.log, store.state.index(), store.state.values(), null);
+  }
+
+  private static HistoryRangeRequest.Builder everything() {
+    ByteString all = ByteString.copyFrom(new byte[] {0});
+    return HistoryRangeRequest.newBuilder().setKey(all).setRangeEnd(all);
+  }
+
+  @Test
+  void answersEndAfterSomeRowsOrBytes() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder)) {
+      String large = "x".repeat(RowForms.BYTES_MAX / 4 - 100);
+      for (int i = 0; i < 9; i++) {
+        store.put("k" + i, large);
+      }
+      PastStore past = past(store);
+
+      HistoryRangeResponse.Builder few = past.range(everything().setLimit(3).build());
+      HistoryRangeResponse.Builder texts = past.range(everything().setForm(ValueForm.TEXT).build());
+      HistoryRangeResponse.Builder bare = past.range(everything().build());
+
+      assertThat(few.getRowsCount()).isEqualTo(3);
+      assertThat(few.getNextKey()).isEqualTo(ByteString.copyFromUtf8("k2\0"));
+      assertThat(texts.getRowsCount()).isEqualTo(4);
+      assertThat(texts.getMore()).isTrue();
+      assertThat(bare.getRowsCount()).isEqualTo(9);
+      assertThat(bare.getMore()).isFalse();
+      assertThat(bare.getRows(0).getValueBytes()).isEqualTo(large.length());
+    }
+  }
+
+  /** Bytes that aren't text take twice their length, and keys count too. */
+  @Test
+  void answersFitIntoTheMessagesThatClientsTake() throws Exception {
+    int clientBytesMax = 4 << 20;
+    try (SmallStore store = SmallStore.keeping(folder)) {
+      store.put("a", "x".repeat(RowForms.BYTES_MAX - 100));
+      store.put("b", "\0".repeat(3 << 19));
+      for (int i = 0; i < 5; i++) {
+        store.put("c" + i + "k".repeat(1 << 20), "");
+      }
+      PastStore past = past(store);
+      HistoryRangeRequest.Builder request = everything().setForm(ValueForm.TEXT);
+
+      int rows = 0;
+      HistoryRangeResponse page;
+      do {
+        page = past.range(request.build()).build();
+        assertThat(page.getSerializedSize()).isLessThan(clientBytesMax);
+        rows += page.getRowsCount();
+        request.setKey(page.getNextKey());
+      } while (page.getMore());
+      assertThat(rows).isEqualTo(7);
+    }
+  }
+}

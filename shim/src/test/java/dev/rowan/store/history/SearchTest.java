@@ -1,0 +1,122 @@
+package dev.rowan.store.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.store.commit.SmallStore;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Searches for a few keys among more rows than one query of the history looks at. */
+class SearchTest {
+  private static final int KEYS = 2 * History.SEARCHED_MAX + 500;
+  private static final KeysWanted SHOP =
+      KeysWanted.filtered(KeyRange.all(), ByteString.EMPTY, "shop");
+
+  /** Each key is created, and most are updated. Of the shop's, every second one stays as it is. */
+  private static final List<LogRow> rows = new ArrayList<>();
+
+  @TempDir static Path folder;
+  private static SmallStore store;
+  private static PastRows pastRows;
+
+  @BeforeAll
+  static void moveReplacedRows() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+      Batches batches = new Batches(log.head());
+      for (int i = 0; i < 2 * KEYS; i++) {
+        if (i < KEYS || i % KEYS % 6_000 != 0) {
+          rows.add(batches.put(key(i % KEYS), "v"));
+        }
+      }
+      log.append(batches.next(rows));
+    }
+    store = SmallStore.keeping(folder);
+    store.compact(store.view().revision());
+    while (store.garbage(1).ids().length > 0) {
+      store.prune(RevisionLog.PRUNE_ROWS_MAX);
+    }
+    pastRows = new PastRows(store.log, store.state.values());
+  }
+
+  /** The database finds a longer name too, which the filter leaves out. */
+  private static String key(int number) {
+    String namespace = number % 3_000 == 0 ? "shop" : number % 100 == 1 ? "shopping" : "other";
+    return "/registry/kind%05d/%s/web".formatted(number, namespace);
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  private static List<Long> ofShop(List<LogRow> some) {
+    return some.stream()
+        .filter(row -> row.key().toStringUtf8().contains("/shop/"))
+        .map(LogRow::id)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4,-1", "4,60", "100,-1", "100,60"})
+  void pagesHaveEachChangeOnce(int rowsMax, int seconds) throws Exception {
+    ChangeReader reader = new ChangeReader(store.log, pastRows);
+    List<Long> found = new ArrayList<>();
+
+    for (long before = Long.MAX_VALUE; before > 0; ) {
+      ChangeReader.Query query = new ChangeReader.Query(SHOP, 0, before, false);
+      PastPage page = reader.read(store.view(), query, rowsMax, Duration.ofSeconds(seconds));
+      page.rows().forEach(row -> found.add(row.id()));
+      before = page.last() == null ? 0 : page.last().id();
+    }
+
+    assertThat(found).isEqualTo(ofShop(rows).reversed()).hasSize(21);
+  }
+
+  /** A search that runs out of time names a revision and no key. */
+  @Test
+  void requestWithoutAKeyContinuesBeforeItsRevision() throws Exception {
+    HistoryChangesRequest request =
+        HistoryChangesRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/"))
+            .setRangeEnd(ByteString.copyFromUtf8("0"))
+            .setBeforeRevision(rows.get(2).revision())
+            .build();
+
+    assertThat(PastStoreTest.past(store, PastStoreTest.ALL).changes(request).getRowsList())
+        .extracting(row -> row.getKv().getKey())
+        .containsExactly(rows.get(1).key(), rows.get(0).key());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4,-1", "4,60", "100,-1", "100,60"})
+  void pagesHaveEachKeyOnce(int rowsMax, int seconds) throws Exception {
+    StateReader reader = new StateReader(store.log, pastRows);
+    long created = rows.get(KEYS - 1).revision();
+    List<Long> found = new ArrayList<>();
+
+    for (KeysWanted left = SHOP; left != null; ) {
+      PastPage page =
+          reader.read(store.view(), created, left, rowsMax, Duration.ofSeconds(seconds));
+      page.rows().forEach(row -> found.add(row.id()));
+      left = page.last() == null ? null : left.startingAt(page.last().nextKey());
+    }
+
+    assertThat(found).isEqualTo(ofShop(rows.subList(0, KEYS))).hasSize(14);
+  }
+}

@@ -1,0 +1,152 @@
+package dev.rowan.store.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.store.lease.Lessor.Lease;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class LessorTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("a");
+
+  private long now = -5;
+  private final Lessor leases = new Lessor(() -> now);
+
+  private void pass(long seconds) {
+    now += TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  private Lease granted(long ttlSeconds) {
+    leases.grant(1, ttlSeconds, 0);
+    leases.commit();
+    return Objects.requireNonNull(leases.find(1));
+  }
+
+  @Test
+  void aLeaseEndsAtItsTime() {
+    Lease lease = granted(10);
+    pass(9);
+    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+    pass(1);
+    assertThat(leases.ended(lease)).isTrue();
+    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+  }
+
+  @Test
+  void whoWaitsForItToBeOverdueSeesItLater() {
+    Lease lease = granted(10);
+    pass(11);
+    assertThat(leases.ended(10, Duration.ofSeconds(2))).isEmpty();
+    pass(1);
+    assertThat(leases.ended(10, Duration.ofSeconds(2))).containsExactly(lease);
+  }
+
+  /** L-8: a renewal, except that no lease gets shorter. */
+  @Test
+  void allHaveTheirWholeTimeAgainAtLeast() {
+    Lease lease = granted(10);
+    pass(4);
+    leases.extendAll(TimeUnit.SECONDS.toNanos(30));
+    leases.renewAll();
+    assertThat(leases.remainingSeconds(lease)).isEqualTo(36);
+
+    pass(33);
+    leases.renewAll();
+    assertThat(leases.remainingSeconds(lease)).isEqualTo(10);
+  }
+
+  /** L-8: no client could renew it meanwhile. */
+  @Test
+  void aPauseIsNotOfTheLeasesTime() {
+    Lease lease = granted(10);
+    pass(4);
+    long before = leases.remainingSeconds(lease);
+    pass(60);
+    leases.extendAll(TimeUnit.SECONDS.toNanos(60));
+
+    assertThat(leases.remainingSeconds(lease)).isEqualTo(before).isEqualTo(6);
+    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+    pass(6);
+    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+  }
+
+  @Test
+  void aRenewedLeaseEndsLater() {
+    Lease lease = granted(10);
+    pass(9);
+    leases.renew(lease);
+    pass(9);
+    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+    assertThat(leases.remainingSeconds(lease)).isEqualTo(1);
+    pass(3);
+    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+    assertThat(leases.remainingSeconds(lease)).isEqualTo(-2);
+  }
+
+  @Test
+  void theEarliestEndFirstAndNoMoreThanWanted() {
+    leases.grant(1, 30, 0);
+    leases.grant(2, 10, 0);
+    leases.grant(3, 10, 15);
+    pass(60);
+
+    assertThat(leases.byRemainingTime()).extracting(Lease::id).containsExactly(2L, 3L, 1L);
+    assertThat(leases.ended(2, Duration.ZERO)).extracting(Lease::id).containsExactly(2L, 3L);
+  }
+
+  @Test
+  void keysAreAttachedToLeasesThatExist() {
+    Lease lease = granted(10);
+    leases.attach(1, KEY);
+    leases.attach(0, KEY);
+    leases.attach(2, KEY);
+    assertThat(lease.keys()).containsExactly(KEY);
+
+    leases.detach(1, KEY);
+    assertThat(lease.keys()).isEmpty();
+  }
+
+  @Test
+  void aRollbackUndoesEverythingSinceTheCommit() {
+    Lease lease = granted(10);
+    leases.attach(1, KEY);
+    leases.commit();
+
+    leases.detach(1, KEY);
+    leases.attach(1, ByteString.copyFromUtf8("other"));
+    leases.remove(lease);
+    leases.grant(2, 10, 0);
+    leases.rollback();
+
+    assertThat(leases.find(1)).isSameAs(lease);
+    assertThat(leases.find(2)).isNull();
+    assertThat(lease.keys()).containsExactly(KEY);
+  }
+
+  @Test
+  void aLeaseWhoseRemovalWasRolledBackEndsAgain() {
+    Lease lease = granted(10);
+    pass(10);
+    leases.ended(10, Duration.ZERO).forEach(leases::remove);
+    assertThat(leases.size()).isZero();
+
+    leases.rollback();
+
+    pass(1);
+    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+  }
+
+  @Test
+  void clearedLeasesNeverComeBack() {
+    var _ = granted(10);
+    leases.clear();
+    leases.rollback();
+    pass(20);
+
+    assertThat(leases.size()).isZero();
+    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+  }
+}

@@ -1,0 +1,53 @@
+package dev.rowan.store.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ResourceNameTest {
+  @ParameterizedTest
+  @CsvSource({
+    "/registry/pods/default/web-1, /registry/pods/, default/",
+    "/registry/example.com/widgets/default/a, /registry/example.com/widgets/, default/",
+    "/registry/services/specs/default/web, /registry/services/specs/, default/",
+    "/registry/namespaces/default, /registry/namespaces/, ''",
+    "/registry/ranges, /registry/, ''",
+    "/apisix/routes/1, /apisix/, routes/",
+    "service/db/leader, service/, db/",
+    "greeting, '', ''"
+  })
+  void theFirstElementsOfAPathNameTheResource(String key, String resource, String part) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    int length = ResourceName.length(bytes);
+
+    assertThat(key.substring(0, length)).isEqualTo(resource);
+    assertThat(key.substring(length, ResourceName.partLength(bytes, length))).isEqualTo(part);
+  }
+
+  @Test
+  void aResourceIsCountedAsAWholeWhenThereAreTooManyParts() {
+    Set<ByteString> known = new HashSet<>();
+
+    assertThat(counted("/registry/pods/a/1", known)).isEqualTo("/registry/pods/a/");
+    assertThat(counted("/registry/pods/b/1", known)).isEqualTo("/registry/pods/");
+    assertThat(counted("/registry/secrets/a/1", known)).isEqualTo("/registry/secrets/");
+    assertThat(counted("/registry/pods/a/2", known)).isEqualTo("/registry/pods/a/");
+    for (int i = 0; i < ResourceName.WHOLE_MAX; i++) {
+      counted(i + "/a", known);
+    }
+    assertThat(counted("other/a", known)).isEmpty();
+    assertThat(counted("/registry/secrets/b/1", known)).isEqualTo("/registry/secrets/");
+  }
+
+  /** Counts a key's prefix. Only one of a part is counted. */
+  private static String counted(String key, Set<ByteString> known) {
+    ByteString counted = ResourceName.counted(ByteString.copyFromUtf8(key), known, 1);
+    known.add(counted);
+    return counted.toStringUtf8();
+  }
+}

@@ -1,0 +1,105 @@
+package dev.rowan.store.watch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Random changes, compared with a plain list. Replay a run with {@code -Drowan.seed=} and the
+ * number that it printed.
+ */
+class RangeTreeTest {
+  private static final long SEED = Long.getLong("rowan.seed", new Random().nextLong());
+
+  /** Few bytes, so that ranges meet, and both signs, so that their order matters. */
+  private static final byte[] BYTES = {0, 1, 'a', 'b', 127, -128, -1};
+
+  static {
+    System.out.println("RangeTreeTest: rowan.seed=" + SEED);
+  }
+
+  private final RangeTree<KeyRange> tree = new RangeTree<>();
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void findsWhatAListFinds(int keyBytesMax) {
+    Random random = new Random(SEED + keyBytesMax);
+    List<KeyRange> list = new ArrayList<>();
+    for (int step = 0; step < 5_000; step++) {
+      // Long spells of growing, then of shrinking.
+      boolean grows = step % 1_000 < 600;
+      if (list.isEmpty() || random.nextInt(10) < (grows ? 8 : 2)) {
+        add(list, range(random, keyBytesMax));
+      } else {
+        KeyRange removed = list.remove(random.nextInt(list.size()));
+        tree.remove(removed);
+        assertThat(tree.get(removed)).isNull();
+      }
+
+      byte[] key = key(random, keyBytesMax);
+      assertThat(containing(key))
+          .containsExactlyInAnyOrderElementsOf(list.stream().filter(r -> r.contains(key)).toList());
+      assertThat(tree.isEmpty()).isEqualTo(list.isEmpty());
+    }
+  }
+
+  private void add(List<KeyRange> list, KeyRange range) {
+    int known = list.indexOf(range);
+    if (known >= 0) {
+      assertThat(tree.get(range)).isSameAs(list.get(known));
+    } else {
+      assertThat(tree.get(range)).isNull();
+      tree.add(range, range);
+      list.add(range);
+    }
+  }
+
+  private List<KeyRange> containing(byte[] key) {
+    List<KeyRange> found = new ArrayList<>();
+    tree.forEachContaining(key, found::add);
+    return found;
+  }
+
+  /** The recursion would overflow the stack of a tree that is a list. */
+  @Test
+  void staysShallowWhenRangesComeInOrder() {
+    int ranges = 100_000;
+    for (int i = 0; i < ranges; i++) {
+      KeyRange range = range(String.format("%06d", i), String.format("%06d", i + 1));
+      tree.add(range, range);
+    }
+
+    assertThat(containing("050000x".getBytes(UTF_8))).containsExactly(range("050000", "050001"));
+  }
+
+  private static KeyRange range(String from, String to) {
+    return KeyRange.of(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(to));
+  }
+
+  /** Sometimes open-ended, never empty. */
+  private static KeyRange range(Random random, int keyBytesMax) {
+    KeyRange range;
+    do {
+      ByteString from = ByteString.copyFrom(key(random, keyBytesMax));
+      ByteString to = ByteString.copyFrom(key(random, keyBytesMax));
+      range = KeyRange.of(from, to);
+    } while (range.empty());
+    return range;
+  }
+
+  private static byte[] key(Random random, int bytesMax) {
+    byte[] key = new byte[1 + random.nextInt(bytesMax)];
+    for (int i = 0; i < key.length; i++) {
+      key[i] = BYTES[random.nextInt(BYTES.length)];
+    }
+    return key;
+  }
+}

@@ -1,0 +1,104 @@
+package dev.rowan.store.watch;
+
+import dev.rowan.api.access.Authenticator;
+import dev.rowan.api.access.ForwardedCredentials;
+import dev.rowan.api.rpc.WatchService;
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.net.grpc.LocalChannel;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.telemetry.metrics.CallTracers;
+import dev.rowan.telemetry.metrics.Metrics;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Assertions;
+
+/** A {@link SmallStore} with a watch hub and the Watch service, for clients in this process. */
+final class SmallHub implements AutoCloseable {
+  private static final Duration CALL_MAX = Duration.ofSeconds(30);
+  private static final int MESSAGE_BYTES_MAX = 1 << 20;
+
+  static final int EVENT_BYTES_MAX = 16 << 20;
+
+  final SmallStore store;
+  final WatchHub hub;
+
+  /** Thrown once by the next query for rows. */
+  final AtomicReference<Throwable> failure = new AtomicReference<>();
+
+  private final ValueCache values;
+  private final ExecutorService readers = Executors.newFixedThreadPool(2);
+  private final LocalChannel channel;
+
+  SmallHub(Path folder, Duration progressInterval) throws Exception {
+    store = new SmallStore(folder);
+    values = new ValueCache(failing(store.log), 1 << 20);
+    Identity identity = Identity.of(store.state.head().clusterId(), SmallStore.MEMBER, 2);
+    hub =
+        new WatchHub(
+            new WatchedStore(
+                identity, store.state.index(), values, new Metrics("test"), EVENT_BYTES_MAX),
+            readers,
+            progressInterval,
+            Assertions::fail);
+    hub.start();
+    store.listen((view, changes) -> {
+      changes.forEach(values::add);
+      hub.committed(view, changes);
+    });
+    var auth = new AuthStore(new SimpleTokens(CALL_MAX, System::nanoTime, false));
+    var gate =
+        new ReadGate(
+            store.log,
+            store.state.index(),
+            store.sequencer,
+            CALL_MAX,
+            () -> Runnable::run,
+            Assertions::fail);
+    var service =
+        new WatchService(
+            identity, new Authenticator(auth, null, store.sequencer), gate, hub, MESSAGE_BYTES_MAX);
+    channel =
+        LocalChannel.open(
+            List.of(service.definition()),
+            MESSAGE_BYTES_MAX,
+            CallTracers.none(),
+            new ForwardedCredentials());
+  }
+
+  private RevisionLog failing(RevisionLog log) {
+    return ChangedLog.of((method, arguments) -> {
+      Throwable thrown = method.getName().equals("rows") ? failure.getAndSet(null) : null;
+      if (thrown != null) {
+        throw thrown;
+      }
+      return method.invoke(log, arguments);
+    });
+  }
+
+  /** Leaves the values of later commits to the database. */
+  void cacheNothing() {
+    store.listen(hub::committed);
+  }
+
+  WatchClient client() {
+    return new WatchClient(channel.channel());
+  }
+
+  @Override
+  public void close() {
+    hub.close();
+    channel.close();
+    store.close();
+    readers.shutdownNow();
+  }
+}

@@ -1,0 +1,152 @@
+package dev.rowan.store.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest.FilterType;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.index.KeyIndexView;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Random writes, and watchers that read at random: each receives every event of its range once, in
+ * order. Replay a run with {@code -Drowan.seed=} and the number that it printed; threads may still
+ * take other turns.
+ */
+class WatchHubRandomTest {
+  private static final long SEED = Long.getLong("rowan.seed", new Random().nextLong());
+  private static final String KEYS = "abcdef";
+
+  static {
+    System.out.println("WatchHubRandomTest: rowan.seed=" + SEED);
+  }
+
+  @TempDir Path folder;
+  private final Random random = new Random(SEED);
+  private final List<Written> history = new ArrayList<>();
+
+  /** A change, and the key before it. */
+  private record Written(Change change, KeyValue previous) {}
+
+  private record Watch(WatchClient client, WatchCreateRequest request, long startRevision) {}
+
+  @Test
+  void everyWatcherReceivesItsEventsOnce() throws Exception {
+    try (SmallHub hub = new SmallHub(folder, Duration.ofMinutes(10))) {
+      var listener = new Listener(hub);
+      hub.store.listen(listener::committed);
+      List<CompletableFuture<?>> writes = new ArrayList<>();
+      List<Watch> watches = new ArrayList<>();
+      for (int step = 0; step < 1_000; step++) {
+        writes.add(hub.store.sequencer.submit(new Command.Txn(write(step))));
+        if (step % 40 == 0) {
+          watches.add(watch(hub.client()));
+          // The next writes are spread over more than one batch.
+          SmallStore.await(writes.getLast());
+        }
+        watches.get(random.nextInt(watches.size())).client.makeRoom(1 + random.nextInt(3));
+      }
+      writes.forEach(SmallStore::await);
+
+      for (Watch watch : watches) {
+        List<String> expected = expected(watch);
+        watch.client.makeRoom(WatchClient.ALL);
+        assertThat(watch.client.takeEvents(expected.size()))
+            .as("%s from %d", watch.request, watch.startRevision)
+            .isEqualTo(expected);
+      }
+      assertThat(watches).allMatch(watch -> watch.client.idle());
+    }
+  }
+
+  /** Passes commits on, some of them without their changes. Runs on the sequencer's thread. */
+  private final class Listener {
+    private final SmallHub hub;
+    private final Random random = new Random(SEED);
+    private final Map<ByteString, KeyValue> newest = new HashMap<>();
+
+    Listener(SmallHub hub) {
+      this.hub = hub;
+    }
+
+    void committed(KeyIndexView view, List<Change> changes) {
+      for (Change change : changes) {
+        KeyValue previous = newest.put(change.kv().getKey(), change.kv());
+        history.add(
+            new Written(change, previous == null ? KeyValue.getDefaultInstance() : previous));
+      }
+      if (random.nextInt(20) == 0) {
+        hub.hub.reloaded(view);
+      } else {
+        hub.hub.committed(view, changes);
+      }
+    }
+  }
+
+  private TxnRequest write(int step) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < KEYS.length(); i++) {
+      String key = KEYS.substring(i, i + 1);
+      switch (random.nextInt(12)) {
+        case 0, 1 -> txn.addSuccess(SmallStore.op(SmallStore.request(key, "" + step)));
+        case 2 ->
+            txn.addSuccess(RequestOp.newBuilder().setRequestDeleteRange(SmallStore.deletion(key)));
+        default -> {}
+      }
+    }
+    return txn.build();
+  }
+
+  private Watch watch(WatchClient client) {
+    int from = random.nextInt(KEYS.length());
+    String rangeEnd =
+        switch (random.nextInt(3)) {
+          case 0 -> "";
+          case 1 -> "\0";
+          default -> "z";
+        };
+    WatchCreateRequest.Builder request =
+        WatchClient.range(KEYS.substring(from, from + 1), rangeEnd)
+            .setPrevKv(random.nextBoolean())
+            .setStartRevision(random.nextInt(3));
+    if (random.nextInt(4) == 0) {
+      request.addFilters(random.nextBoolean() ? FilterType.NOPUT : FilterType.NODELETE);
+    }
+    long current = client.create(request);
+    long start = request.getStartRevision();
+    return new Watch(client, request.build(), start == 0 ? current + 1 : start);
+  }
+
+  private List<String> expected(Watch watch) {
+    KeyRange range = KeyRange.of(watch.request.getKey(), watch.request.getRangeEnd());
+    return history.stream()
+        .filter(written -> written.change.revision() >= watch.startRevision)
+        .filter(written -> range.contains(written.change.kv().getKey().toByteArray()))
+        .filter(written -> !watch.request.getFiltersList().contains(filter(written.change)))
+        .map(written ->
+            WatchClient.text(
+                written.change.kv(),
+                watch.request.getPrevKv() ? written.previous : KeyValue.getDefaultInstance()))
+        .toList();
+  }
+
+  private static FilterType filter(Change change) {
+    return change.deletion() ? FilterType.NODELETE : FilterType.NOPUT;
+  }
+}

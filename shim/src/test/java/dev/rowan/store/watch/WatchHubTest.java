@@ -1,0 +1,337 @@
+package dev.rowan.store.watch;
+
+import static dev.rowan.store.watch.WatchClient.range;
+import static dev.rowan.store.watch.WatchClient.text;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.LogException;
+import dev.rowan.net.grpc.TestCall;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.watch.Watcher.WatchOptions;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The states of a watcher. The first put of each test has revision 2. */
+class WatchHubTest {
+  /** The shortest that etcd allows. */
+  private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
+
+  @TempDir Path folder;
+  private SmallHub hub;
+  private SmallStore store;
+  private WatchClient client;
+
+  @BeforeEach
+  void open() throws Exception {
+    hub = new SmallHub(folder, PROGRESS_INTERVAL);
+    store = hub.store;
+    client = hub.client();
+  }
+
+  @AfterEach
+  void close() {
+    hub.close();
+  }
+
+  @Test
+  void syncedWatcherReceivesEachCommit() {
+    client.create(range("a", "c"));
+    client.makeRoom(WatchClient.ALL);
+
+    store.put("a", "1");
+    store.put("x", "1");
+    store.delete("a");
+    putAll("1", "a", "b", "c");
+
+    assertThat(text(client.take())).containsExactly("2 a=1");
+    assertThat(text(client.take())).containsExactly("4 a deleted");
+    WatchResponse last = client.take();
+    assertThat(text(last)).containsExactly("5 a=1", "5 b=1");
+    assertThat(last.getHeader().getRevision()).isEqualTo(5);
+  }
+
+  @Test
+  void watcherWithoutRoomIsUnsyncedUntilItHasRoom() {
+    client.create(range("a", ""));
+    store.put("a", "1");
+    store.put("a", "2");
+    awaitWatchers(0, 1);
+    assertThat(hub.hub.counts().lagRevisions()).isEqualTo(2);
+
+    assertThat(text(client.next())).containsExactly("2 a=1", "3 a=2");
+
+    awaitWatchers(1, 0);
+    client.makeRoom(1);
+    store.put("a", "3");
+    assertThat(text(client.take())).containsExactly("4 a=3");
+  }
+
+  @Test
+  void watcherOfThePastReceivesHistoryThenCommits() {
+    store.put("a", "1");
+    store.put("a", "2");
+    store.put("b", "1");
+
+    client.create(range("a", "").setStartRevision(3).setPrevKv(true));
+
+    WatchResponse history = client.next();
+    assertThat(text(history)).containsExactly("3 a=2 (1)");
+    assertThat(history.getHeader().getRevision()).isEqualTo(4);
+    client.makeRoom(1);
+    store.put("a", "3");
+    assertThat(text(client.take())).containsExactly("5 a=3 (2)");
+  }
+
+  /** More than the hub reads itself; a reader stops whenever the stream has no room. */
+  @Test
+  void longHistoryArrivesAsThereIsRoom() {
+    List<String> written = new ArrayList<>();
+    for (int revision = 2; revision < 12; revision++) {
+      String[] keys = new String[100];
+      for (int i = 0; i < keys.length; i++) {
+        keys[i] = "k" + (100 + i);
+        written.add(revision + " " + keys[i] + "=" + revision);
+      }
+      putAll(String.valueOf(revision), keys);
+    }
+
+    client.create(range("k", "l").setStartRevision(2));
+
+    List<String> received = new ArrayList<>();
+    while (received.size() < written.size()) {
+      received.addAll(text(client.next()));
+    }
+    assertThat(received).isEqualTo(written);
+    awaitWatchers(1, 0);
+  }
+
+  @Test
+  void watcherOfTheFutureWaitsForItsRevision() {
+    client.create(range("a", "").setStartRevision(4));
+    client.makeRoom(WatchClient.ALL);
+
+    store.put("a", "1");
+    store.put("a", "2");
+    store.put("a", "3");
+
+    assertThat(text(client.take())).containsExactly("4 a=3");
+  }
+
+  @Test
+  void compactionCancelsAnUnsyncedWatcherThatItOvertakes() {
+    client.create(range("a", ""));
+    store.put("a", "1");
+    store.put("a", "2");
+    store.put("a", "3");
+    awaitWatchers(0, 1);
+
+    store.compact(4);
+
+    assertCompacted(client.next(), 4);
+    awaitWatchers(0, 0);
+  }
+
+  @Test
+  void compactionLeavesASyncedWatcherAlone() {
+    client.create(range("a", ""));
+    client.makeRoom(WatchClient.ALL);
+    store.put("b", "1");
+    store.put("b", "2");
+
+    store.compact(3);
+    store.put("a", "1");
+
+    assertThat(text(client.take())).containsExactly("4 a=1");
+  }
+
+  @Test
+  void watcherOfACompactedRevisionIsCancelled() {
+    store.put("a", "1");
+    store.put("a", "2");
+    store.compact(3);
+
+    client.create(range("a", "").setStartRevision(2));
+
+    assertCompacted(client.next(), 3);
+  }
+
+  private static void assertCompacted(WatchResponse response, long compactRevision) {
+    assertThat(response.getCanceled()).isTrue();
+    assertThat(response.getCompactRevision()).isEqualTo(compactRevision);
+    assertThat(response.getHeader().getRevision()).isZero();
+  }
+
+  @Test
+  void cancelledWatcherReceivesNothingMore() {
+    client.create(range("a", "").setWatchId(7));
+    client.create(range("a", "").setWatchId(8));
+    client.makeRoom(WatchClient.ALL);
+    client.cancel(7);
+    assertThat(client.take().getCanceled()).isTrue();
+
+    store.put("a", "1");
+    store.put("a", "2");
+
+    assertThat(client.take().getWatchId()).isEqualTo(8);
+    assertThat(client.take().getWatchId()).isEqualTo(8);
+  }
+
+  /** This instance was cut off, and others pruned what it hadn't read. */
+  @Test
+  void reloadedStoreLosesNoEventThatIsKept() {
+    client.create(range("a", ""));
+    client.makeRoom(WatchClient.ALL);
+    store.listen((view, changes) -> hub.hub.reloaded(view));
+    store.put("a", "1");
+
+    assertThat(client.takeEvents(1)).containsExactly("2 a=1");
+    awaitWatchers(1, 0);
+  }
+
+  @Test
+  void outageOfTheDatabaseLosesNoEvent() {
+    assertNoEventIsLost(unavailable());
+  }
+
+  @Test
+  void defectWhileEventsAreSentLosesNone() {
+    assertNoEventIsLost(new IllegalStateException("expected by the test"));
+  }
+
+  /** The value before is not in memory, and the first attempt to read it fails. */
+  private void assertNoEventIsLost(Throwable failure) {
+    hub.cacheNothing();
+    store.put("a", "1");
+    client.create(range("a", "").setPrevKv(true));
+    client.makeRoom(WatchClient.ALL);
+    awaitWatchers(1, 0);
+    hub.failure.set(failure);
+
+    store.put("a", "2");
+    store.put("a", "3");
+
+    assertThat(client.takeEvents(2)).containsExactly("3 a=2 (1)", "4 a=3 (2)");
+    assertThat(hub.failure).hasNullValue();
+  }
+
+  @Test
+  void failedCatchUpIsRetried() {
+    hub.cacheNothing();
+    store.put("a", "1");
+    store.put("b", "1");
+
+    assertRetried(unavailable(), "a", "2 a=1");
+    assertRetried(new IllegalStateException("expected by the test"), "b", "3 b=1");
+  }
+
+  private void assertRetried(Throwable failure, String key, String event) {
+    hub.failure.set(failure);
+    client.create(range(key, "").setStartRevision(2));
+    assertThat(text(client.next())).containsExactly(event);
+    assertThat(hub.failure).hasNullValue();
+  }
+
+  private static LogException unavailable() {
+    return new LogException.Unavailable("expected by the test", new IOException());
+  }
+
+  @Test
+  void quietWatcherLearnsTheRevision() {
+    client.create(range("a", "").setWatchId(7).setProgressNotify(true));
+    store.put("b", "1");
+    client.makeRoom(WatchClient.ALL);
+
+    WatchResponse progress;
+    do {
+      progress = client.take();
+      assertThat(progress.getWatchId()).isEqualTo(7);
+      assertThat(progress.getEventsList()).isEmpty();
+    } while (progress.getHeader().getRevision() < 2);
+  }
+
+  @Test
+  void progressIsReportedOnlyIfAllWatchersAreSynced() {
+    client.create(range("a", ""));
+    client.makeRoom(WatchClient.ALL);
+    client.requestProgress();
+    WatchResponse progress = client.take();
+    assertThat(progress.getWatchId()).isEqualTo(-1);
+    assertThat(progress.getHeader().getRevision()).isEqualTo(1);
+
+    client.create(range("a", "").setStartRevision(3));
+    client.requestProgress();
+    client.cancel(0);
+
+    assertThat(client.take().getCanceled()).as("the request was dropped").isTrue();
+  }
+
+  @Test
+  void closedStreamTakesItsWatchersAlong() {
+    client.create(range("a", ""));
+    client.create(range("a", "b"));
+    awaitWatchers(2, 0);
+
+    client.disconnect();
+
+    awaitWatchers(0, 0);
+    assertThat(hub.hub.counts().streams()).isZero();
+  }
+
+  /** Over a shared log a request may wait for the newest permissions while its client leaves. */
+  @Test
+  void closedStreamTakesNoWatcher() {
+    WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20);
+    var options = new WatchOptions(true, true, false, false, false);
+    CompletableFuture<WatcherCounts> counts = new CompletableFuture<>();
+    hub.hub.execute(streams -> {
+      streams.opened(stream);
+      streams.closed(stream);
+      streams.add(new Watcher(stream, 0, KeyRange.all(), options, 2));
+      counts.complete(streams.count());
+    });
+
+    assertThat(SmallStore.await(counts).watchers()).isZero();
+  }
+
+  @Test
+  void stoppedHubEndsItsStreams() throws Exception {
+    client.create(range("a", ""));
+
+    hub.hub.close();
+
+    Throwable end = client.end.get(30, TimeUnit.SECONDS);
+    assertThat(Status.fromThrowable(end).getDescription()).isEqualTo(EtcdError.STOPPED.text());
+  }
+
+  private void putAll(String value, String... keys) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (String key : keys) {
+      txn.addSuccess(SmallStore.op(SmallStore.request(key, value)));
+    }
+    store.run(new Command.Txn(txn.build()));
+  }
+
+  private void awaitWatchers(int synced, int unsynced) {
+    await()
+        .until(() -> {
+          WatcherCounts counts = hub.hub.counts();
+          return counts.watchers() == synced + unsynced && counts.unsynced() == unsynced;
+        });
+  }
+}
