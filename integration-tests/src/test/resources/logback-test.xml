@@ -1,11 +1,4 @@
 <configuration>
-  <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
-    <target>System.err</target>
-    <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n</pattern>
-    </encoder>
-  </appender>
-  <root level="WARN">
-    <appender-ref ref="stderr"></appender-ref>
-  </root>
+  <!-- Tests that read the log add an appender of their own. -->
+  <root level="WARN"/>
 </configuration>

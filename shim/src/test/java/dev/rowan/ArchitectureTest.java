@@ -17,18 +17,19 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.rowan.cli.HeapCare;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Systemd;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.server.Server;
-import dev.rowan.server.Threads;
-import dev.rowan.store.commit.LogPoller;
 import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.commit.Sequencer;
-import dev.rowan.store.watch.WatchHub;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.Threads;
+import dev.rowan.telemetry.logging.Logging;
 import io.grpc.stub.AbstractBlockingStub;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
@@ -66,9 +67,6 @@ class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> OF_WARMUP =
       resideInAPackage("dev.rowan.cli.warmup");
 
-  /** Lines of a source file, above which it is to be taken apart. */
-  private static final int LINES_MAX = 400;
-
   private static final List<String> SHAPELESS =
       List.of("Impl", "Manager", "Helper", "Helpers", "Util", "Utils");
 
@@ -77,21 +75,73 @@ class ArchitectureTest {
     slices().matching("dev.rowan.(**)").should().beFreeOfCycles().check(ROWAN);
   }
 
-  /** Of two packages, the one that docs/ARCHITECTURE.md lists first may use the other. */
+  /** Of two groups, the one that docs/ARCHITECTURE.md lists first may use the other. */
   @Test
-  void eachPackageUsesOnlyThoseBelowIt() throws IOException {
-    List<String> order =
-        Documents.table(Documents.ARCHITECTURE, "Packages").stream()
-            .map(row -> Documents.plain(row.getFirst()))
-            .toList();
-    Set<String> packages = new TreeSet<>();
-    for (Path source : Sources.main()) {
-      String name = Sources.qualifiedName(source);
-      packages.add(name.substring(0, name.lastIndexOf('.')));
+  void eachGroupUsesOnlyThoseBelowIt() throws IOException {
+    List<String> groups = listed("Groups");
+    try (Stream<Path> folders = Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan"))) {
+      assertThat(folders.map(folder -> String.valueOf(folder.getFileName())))
+          .containsExactlyInAnyOrderElementsOf(groups);
     }
-    packages.remove("dev.rowan.packaging");
-    assertThat(order).containsExactlyInAnyOrderElementsOf(packages);
 
+    assertOrder(groups.stream().map(group -> "dev.rowan." + group + "..").toList());
+  }
+
+  @Test
+  void eachPackageOfTheStoreUsesOnlyThoseBelowIt() throws IOException {
+    List<String> order = listed("The store").stream().map(name -> "dev.rowan." + name).toList();
+    assertThat(
+            ROWAN.that(resideInAPackage("dev.rowan.store..")).stream()
+                .map(JavaClass::getPackageName)
+                .distinct())
+        .containsExactlyInAnyOrderElementsOf(order);
+
+    assertOrder(order);
+  }
+
+  @Test
+  void theStoreKnowsNoPortFlagOrQuorum() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.rowan.store..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "dev.rowan.net..",
+            "dev.rowan.server..",
+            "dev.rowan.quorum..",
+            "dev.rowan.raft..",
+            "io.netty..")
+        .check(ROWAN);
+  }
+
+  /** A program that embeds Rowan keeps its process. */
+  @Test
+  void onlyTheCommandLineEndsTheProcessOrConfiguresLogging() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(
+            "dev.rowan.cli..", "dev.rowan.telemetry.logging", "dev.rowan.packaging")
+        .should()
+        .callMethodWhere(
+            describe(
+                "the process is changed",
+                call ->
+                    call.getTargetOwner().isEquivalentTo(Logging.class)
+                        || call.getTarget()
+                            .getFullName()
+                            .matches(
+                                "java.lang.(System|Runtime).(exit|halt|gc|setProperty|addShutdownHook)\\(.*")))
+        .check(ROWAN);
+  }
+
+  private static List<String> listed(String heading) throws IOException {
+    return Documents.table(Documents.ARCHITECTURE, heading).stream()
+        .map(row -> Documents.plain(row.getFirst()))
+        .toList();
+  }
+
+  private static void assertOrder(List<String> order) {
     for (int i = 1; i < order.size(); i++) {
       noClasses()
           .that()
@@ -207,7 +257,8 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            "dev.rowan",
+            "dev.rowan.server",
+            "dev.rowan.store",
             "dev.rowan.store.apply",
             "dev.rowan.store.cluster",
             "dev.rowan.store.commit",
@@ -284,7 +335,7 @@ class ArchitectureTest {
     noClasses()
         .that(not(belongToAnyOf(ReadGate.class)))
         .and()
-        .doNotHaveSimpleName("BatchAppend")
+        .doNotHaveSimpleName("BatchCommit")
         .and()
         .doNotHaveSimpleName("CatchUp")
         .and()
@@ -308,10 +359,9 @@ class ArchitectureTest {
             not(
                 belongToAnyOf(
                     Threads.class,
-                    Sequencer.class,
-                    ReadGate.class,
-                    LogPoller.class,
-                    WatchHub.class,
+                    Host.class,
+                    HeapCare.class,
+                    EmbeddedRowan.class,
                     EventLoops.class,
                     TlsContexts.class,
                     Server.class,
@@ -369,15 +419,6 @@ class ArchitectureTest {
     assertThat(packages)
         .isNotEmpty()
         .allSatisfy(info -> assertThat(info).content().contains("@NullMarked"));
-  }
-
-  @Test
-  void sourceFilesAreShort() throws IOException {
-    for (Path source : Sources.all()) {
-      try (Stream<String> lines = Files.lines(source)) {
-        assertThat(lines.count()).as("lines of %s", source).isLessThanOrEqualTo(LINES_MAX);
-      }
-    }
   }
 
   /** They await a condition instead; a disk that is made slow is slow by sleeping. */

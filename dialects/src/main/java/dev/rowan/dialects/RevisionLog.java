@@ -209,8 +209,12 @@ public interface RevisionLog extends AutoCloseable {
     return false;
   }
 
-  /** Uses a pause between requests for upkeep, such as a checkpoint. Takes a few milliseconds. */
-  void idle() throws LogException;
+  /**
+   * Uses a pause between requests for upkeep, such as a checkpoint. Takes a few milliseconds.
+   *
+   * @return whether to call it again, even if nothing is written meanwhile
+   */
+  boolean idle() throws LogException;
 
   /**
    * Frees the space of deleted rows, or takes a step towards it. If the log isn't shared, the
@@ -239,14 +243,14 @@ public interface RevisionLog extends AutoCloseable {
   void leave(InstanceRow self) throws LogException;
 
   /** {@link #awaitAppend} returns it if there was no notification. */
-  long NOTHING_TOLD = 0;
+  long NO_NOTIFICATION = 0;
 
   /**
    * Waits for a notification that another instance appended to a shared log. Returns earlier if the
    * log is closed. Notifications may be missing, so callers also have to read the head. Called by
    * one thread at a time.
    *
-   * @return the newest position in a notification, or {@link #NOTHING_TOLD}
+   * @return the newest position in a notification, or {@link #NO_NOTIFICATION}
    */
   long awaitAppend(Duration atMost) throws InterruptedException;
 

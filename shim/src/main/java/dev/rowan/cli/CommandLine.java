@@ -22,18 +22,12 @@ public final class CommandLine {
   public static Invocation parse(List<String> args, Map<String, String> env, boolean terminal)
       throws UsageException {
     List<String> rest = args.isEmpty() ? args : args.subList(1, args.size());
-    return switch (command(args)) {
-      case RestoreOptions.COMMAND -> RestoreOptions.parse(rest, env);
-      case TransferOptions.COPY -> TransferOptions.copy(rest, env);
-      case TransferOptions.IMPORT -> TransferOptions.importing(rest, env);
-      case TransferOptions.EXPORT -> TransferOptions.export(rest, env);
-      case InspectOptions.HISTORY -> InspectOptions.history(rest, env);
-      case InspectOptions.SHOW -> InspectOptions.show(rest, env);
-      case InspectOptions.DELETED -> InspectOptions.deleted(rest, env);
-      case KineOptions.COMMAND -> KineOptions.parse(rest, env, terminal);
-      case ETCD -> server(rest, env, terminal);
-      default -> server(args, env, terminal);
-    };
+    String first = firstWord(args);
+    Subcommand command = Subcommand.named(first);
+    if (command != null) {
+      return command.parser.parse(rest, env, terminal);
+    }
+    return server(first.equals(ETCD) ? rest : args, env, terminal);
   }
 
   private static Invocation server(List<String> args, Map<String, String> env, boolean terminal)
@@ -61,32 +55,17 @@ public final class CommandLine {
   }
 
   /**
-   * The command, or an empty text for the server. The images of etcd and kine are started with the
+   * The first argument, which may name a command. The images of etcd and kine are started with the
    * program's path too, such as {@code /usr/local/bin/etcd --name a}.
    */
-  private static String command(List<String> args) {
+  private static String firstWord(List<String> args) {
     String first = args.isEmpty() ? "" : args.getFirst();
-    if (first.matches("(/.*/)?(etcd|kine)")) {
-      return first.substring(first.lastIndexOf('/') + 1);
-    }
-    return switch (first) {
-      case RestoreOptions.COMMAND,
-          TransferOptions.COPY,
-          TransferOptions.IMPORT,
-          TransferOptions.EXPORT,
-          InspectOptions.HISTORY,
-          InspectOptions.SHOW,
-          InspectOptions.DELETED ->
-          first;
-      default -> "";
-    };
+    return first.matches("/.*/(etcd|kine)") ? first.substring(first.lastIndexOf('/') + 1) : first;
   }
 
   /** The command line that prints help for these arguments. */
   public static String helpCommand(List<String> args) {
-    String command = command(args);
-    return command.isEmpty() || command.equals(ETCD)
-        ? "rowan --help"
-        : "rowan " + command + " --help";
+    Subcommand command = Subcommand.named(firstWord(args));
+    return command == null ? "rowan --help" : "rowan " + command + " --help";
   }
 }

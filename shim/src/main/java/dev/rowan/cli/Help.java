@@ -9,14 +9,11 @@ final class Help {
   static String text() {
     var text = new StringBuilder();
     text.append("Usage: rowan [flags]\n");
-    text.append("       rowan restore SNAPSHOT [flags]      (rowan restore --help)\n");
-    text.append("       rowan import --from SOURCE [flags]  (rowan import --help)\n");
-    text.append("       rowan export FILE [flags]           (rowan export --help)\n");
-    text.append("       rowan copy FROM TO                  (rowan copy --help)\n");
-    text.append("       rowan kine [kine's flags]           (rowan kine --help)\n");
-    text.append("       rowan history KEY [flags]           (rowan history --help)\n");
-    text.append("       rowan show KEY --at TIME [flags]    (rowan show --help)\n");
-    text.append("       rowan deleted [PREFIX] [flags]      (rowan deleted --help)\n\n");
+    for (Subcommand command : Subcommand.values()) {
+      String usage = command + " " + command.usage;
+      text.append("       rowan %-29s (rowan %s --help)\n".formatted(usage, command));
+    }
+    text.append('\n');
     text.append("Serves the etcd v3 API from a SQLite file, a SQL database or a quorum.\n");
     text.append(
         "With restore, import, export or copy it moves a store instead, and with history,\n");

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The command lines of {@code rowan history}, {@code rowan show} and {@code rowan deleted}. */
 final class InspectOptions {
-  static final String HISTORY = "history";
-  static final String SHOW = "show";
-  static final String DELETED = "deleted";
+  private static final String HISTORY = "history";
+  private static final String SHOW = "show";
+  private static final String DELETED = "deleted";
 
   /** The server's flags that locate a store which no server uses. */
   private static final Set<Flag> DATABASE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);

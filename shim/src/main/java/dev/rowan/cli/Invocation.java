@@ -1,11 +1,20 @@
 package dev.rowan.cli;
 
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Export;
+import dev.rowan.backup.snapshot.ProgressBar;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.transfer.Copy;
+import dev.rowan.backup.transfer.KineImport;
+import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.SeededMember;
+import dev.rowan.quorum.StoppedStore;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.ServerConfig;
 import java.nio.file.Path;
@@ -14,28 +23,76 @@ import org.jspecify.annotations.Nullable;
 
 /** What a command line asks Rowan to do. */
 public sealed interface Invocation {
+  /** Work that ends with a text for the user. */
+  non-sealed interface Job extends Invocation {
+    /** Does the work, and returns the text. */
+    String run(ProgressBar progress) throws CommandException;
+  }
+
   /** Print a text and exit. */
-  record Print(String text) implements Invocation {}
+  record Print(String text) implements Job {
+    @Override
+    public String run(ProgressBar progress) {
+      return text;
+    }
+  }
 
   /** Restore a snapshot and exit. With a member, create a member of a new quorum. */
-  record Restore(RestoreSource from, Endpoint endpoint, @Nullable SeededMember member)
-      implements Invocation {}
+  record RestoreJob(RestoreSource from, Endpoint endpoint, @Nullable SeededMember member)
+      implements Job {
+    @Override
+    public String run(ProgressBar progress) throws CommandException {
+      RestoreReport report =
+          member == null
+              ? Restore.restore(from, endpoint, progress)
+              : Restore.restore(from, member, progress);
+      return report.text("restored");
+    }
+  }
 
   /** Copy a store into another database and exit. With a moment, copy it as it was then. */
-  record Copy(Endpoint from, Endpoint to, @Nullable Moment at) implements Invocation {}
+  record CopyJob(Endpoint from, Endpoint to, @Nullable Moment at) implements Job {
+    @Override
+    public String run(ProgressBar progress) throws CommandException {
+      return Copy.copy(from, to, at, progress).text("copied") + memberNote(from, at);
+    }
+  }
 
   /** Import from a running etcd and exit. */
-  record LiveImport(LiveSource from, Endpoint to) implements Invocation {}
+  record LiveImportJob(LiveSource from, Endpoint to) implements Job {
+    @Override
+    public String run(ProgressBar progress) throws CommandException {
+      return LiveImport.read(from, to, progress).text();
+    }
+  }
 
   /** Import from kine's database and exit. */
-  record KineImport(Endpoint from, Endpoint to) implements Invocation {}
+  record KineImportJob(Endpoint from, Endpoint to) implements Job {
+    @Override
+    public String run(ProgressBar progress) throws CommandException {
+      return KineImport.read(from, to, progress).text("imported");
+    }
+  }
 
   /** Write a store to a snapshot file and exit. With a moment, write it as it was then. */
-  record Export(Endpoint from, Path file, @Nullable Moment at) implements Invocation {}
+  record ExportJob(Endpoint from, Path file, @Nullable Moment at) implements Job {
+    @Override
+    public String run(ProgressBar progress) throws CommandException {
+      long bytes = Export.write(from, file, at, progress);
+      return "exported to " + file + ": " + bytes + " bytes\n" + memberNote(from, at);
+    }
+  }
 
   /** Print what a store held, or what changed, and exit. */
   record Inspect(Inspection inspection) implements Invocation {}
 
   /** Log the notes, then serve. */
   record Serve(ServerConfig config, List<Flags.Note> notes) implements Invocation {}
+
+  private static String memberNote(Endpoint from, @Nullable Moment at) {
+    return at == null && StoppedStore.isMember(from)
+        ? "This is one member's copy, with all of its log. Writes that this member had not"
+            + " received are missing.\n"
+        : "";
+  }
 }

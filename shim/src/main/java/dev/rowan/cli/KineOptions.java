@@ -26,7 +26,6 @@ import java.util.Set;
  * flags. The variables {@code ETCD_…} set the server's other flags.
  */
 final class KineOptions {
-  static final String COMMAND = "kine";
 
   private static final String VARIABLE = "KINE_";
 
@@ -92,7 +91,7 @@ final class KineOptions {
     this.given = given;
   }
 
-  /** Parses the arguments after {@link #COMMAND}. */
+  /** Parses the arguments after {@code kine}. */
   static Invocation parse(List<String> args, Map<String, String> env, boolean terminal)
       throws UsageException {
     Map<String, FlagValue> given = Arguments.flags(args, (name, _) -> type(name));

@@ -19,7 +19,7 @@ import java.util.Set;
  * store.
  */
 final class RestoreOptions {
-  static final String COMMAND = "restore";
+  private static final String COMMAND = "restore";
 
   /** The name of etcd's own flag, and of etcdutl's. */
   static final String WAL_DIR = "wal-dir";
@@ -98,7 +98,7 @@ final class RestoreOptions {
     CommandFlags.refuseMore(COMMAND, given, 1);
     Flags target = Flags.some(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
-    return new Invocation.Restore(
+    return new Invocation.RestoreJob(
         new RestoreSource(
             FlagValue.path(COMMAND, given.others().getFirst()),
             given.path(WAL_DIR),

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}. */
 final class TransferOptions {
-  static final String COPY = "copy";
-  static final String IMPORT = "import";
-  static final String EXPORT = "export";
+  private static final String COPY = "copy";
+  private static final String IMPORT = "import";
+  private static final String EXPORT = "export";
 
   /** A variable, because other users can see the command line. */
   private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
@@ -138,7 +138,7 @@ final class TransferOptions {
     if (from.equals(to)) {
       throw new UsageException("copy: FROM and TO are the same");
     }
-    return new Invocation.Copy(from, to, at(given));
+    return new Invocation.CopyJob(from, to, at(given));
   }
 
   static Invocation importing(List<String> args, Map<String, String> env) throws UsageException {
@@ -158,13 +158,13 @@ final class TransferOptions {
     Flags store = Flags.some(STORE, given, env);
     Endpoint to = Options.endpoint(store);
     if (live) {
-      return new Invocation.LiveImport(source(from, given, env), to);
+      return new Invocation.LiveImportJob(source(from, given, env), to);
     }
     if (from.equals(KINE) && to instanceof Endpoint.Server) {
-      return new Invocation.KineImport(KineEndpoint.of(store.get(Flag.ENDPOINT).text(), to), to);
+      return new Invocation.KineImportJob(KineEndpoint.of(store.get(Flag.ENDPOINT).text(), to), to);
     }
     if (from.startsWith(KINE)) {
-      return new Invocation.KineImport(
+      return new Invocation.KineImportJob(
           endpoint(
               "--from",
               from.substring(KINE.length()),
@@ -178,7 +178,7 @@ final class TransferOptions {
               + ":// is not an etcd. For a database of kine, put kine: before its URL. For a"
               + " database of Rowan, use rowan copy");
     }
-    return new Invocation.Restore(
+    return new Invocation.RestoreJob(
         new RestoreSource(
             FlagValue.path("--from", from), given.path(RestoreOptions.WAL_DIR), false, 0),
         to,
@@ -207,7 +207,7 @@ final class TransferOptions {
       throw new UsageException("export needs the path of a new file");
     }
     CommandFlags.refuseMore(EXPORT, given, 1);
-    return new Invocation.Export(
+    return new Invocation.ExportJob(
         Options.endpoint(Flags.some(STORE, given, env)),
         FlagValue.path(EXPORT, given.others().getFirst()),
         at(given));

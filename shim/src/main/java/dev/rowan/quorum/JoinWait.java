@@ -74,7 +74,8 @@ final class JoinWait {
       case null -> {}
       case RaftStop.Removed _ -> throw new StartException(removed(raft.folder()));
       case RaftStop.Failed(Throwable cause) ->
-          throw new StartException(new MemberFailure(raft.folder(), cause).toString(), cause);
+          throw new StartException(
+              String.valueOf(new MemberFailure(raft.folder(), cause).getMessage()), cause);
       case RaftStop.Closed _ -> throw new IllegalStateException("the member was closed");
     }
   }

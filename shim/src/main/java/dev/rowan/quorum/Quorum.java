@@ -183,10 +183,10 @@ public final class Quorum {
   /**
    * Reports once if this member ends by itself, on a thread that may not wait.
    *
-   * @param removed runs if the others removed this member. The process must stop
-   * @param failed runs if this member can't continue. The process must end at once
+   * @param removed runs if the others removed this member. The server must stop
+   * @param failed gets a {@link MemberFailure} if this member can't continue
    */
-  public void whenEnded(Runnable removed, Consumer<MemberFailure> failed) {
+  public void whenEnded(Runnable removed, Consumer<Throwable> failed) {
     var _ =
         log.member()
             .stopped()
@@ -220,7 +220,7 @@ public final class Quorum {
    * @param clientUrls where clients reach this member; may change, so it is called periodically
    * @param timer a thread that never waits
    */
-  public QuorumMembers members(
+  QuorumMembers members(
       Supplier<List<String>> clientUrls, Duration requestTimeout, ScheduledExecutorService timer) {
     QuorumMembers members =
         new QuorumMembers(
@@ -253,17 +253,12 @@ public final class Quorum {
   }
 
   /** Starts to forward commands to the leader, and to take them from other members. */
-  public void serve(Sequencer sequencer, Identity identity, Duration requestTimeout) {
+  void serve(Sequencer sequencer, Identity identity, Duration requestTimeout) {
     relay.serve(sequencer, identity, carrier(PeerExchange.Kind.COMMANDS), requestTimeout);
   }
 
-  /** Number of commands of this member's clients that wait for the leader. */
-  public int handedOver() {
-    return relay.open();
-  }
-
   /** Registers this member's metrics. Called once. */
-  public void bind(Metrics metrics) {
+  void bind(Metrics metrics) {
     new QuorumMetrics(metrics, raft.memberId(), membership, log.member().measures())
         .bind(log.machine());
   }

@@ -252,7 +252,7 @@ public final class QuorumLog implements RevisionLog {
   public long awaitAppend(Duration atMost) throws InterruptedException {
     long position = machine.awaitOthers(told, atMost);
     if (closed || position <= told) {
-      return NOTHING_TOLD;
+      return NO_NOTIFICATION;
     }
     told = position;
     return position;
@@ -322,8 +322,10 @@ public final class QuorumLog implements RevisionLog {
   }
 
   @Override
-  public void idle() throws LogException {
+  public boolean idle() throws LogException {
     file.idle();
+    // Raft writes the file without the sequencer.
+    return true;
   }
 
   @Override

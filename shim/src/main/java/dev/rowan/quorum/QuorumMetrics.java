@@ -75,7 +75,7 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         "etcd_server_snapshot_apply_in_progress_total",
         "Whether another member's state is being taken over.",
         () -> machine.installing() ? 1 : 0);
-    metrics.tellDiskApart();
+    metrics.reportLogAndFileSeparately();
     machine.tellCommits(metrics::fileWritten);
     measures.tell(this);
   }

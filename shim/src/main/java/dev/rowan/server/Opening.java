@@ -10,18 +10,18 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.quorum.Quorum;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.Cluster;
+import dev.rowan.store.Store;
 import dev.rowan.store.commit.OutageLog;
+import dev.rowan.store.host.Host;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +37,14 @@ final class Opening {
   /** Pause between two attempts to reach the database server. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
+  /** The position of a log without data, and that of a log with one import. */
+  private static final long FRESH_POSITION = 1;
+
+  private static final long IMPORTED_POSITION = 2;
+
   private final ServerConfig config;
-  private final Supplier<List<String>> clientUrls;
+  private final Host host;
+  private final Cluster cluster;
   private final StartPages pages;
   private final CompletableFuture<Void> stopAsked;
 
@@ -48,23 +54,24 @@ final class Opening {
   /**
    * Opens the log that the options name.
    *
-   * @param clientUrls where clients reach this instance
    * @param pages show what the start waits for
    * @param stopAsked completed when the process is to stop
    */
   Opening(
       ServerConfig config,
-      Supplier<List<String>> clientUrls,
+      Host host,
+      Cluster cluster,
       StartPages pages,
       CompletableFuture<Void> stopAsked) {
     this.config = config;
-    this.clientUrls = clientUrls;
+    this.host = host;
+    this.cluster = cluster;
     this.pages = pages;
     this.stopAsked = stopAsked;
-    var _ = stopAsked.thenRun(this::breakOff);
+    var _ = stopAsked.thenRun(this::abort);
   }
 
-  private void breakOff() {
+  private void abort() {
     RevisionLog log = current;
     if (log != null) {
       log.interrupt();
@@ -72,7 +79,7 @@ final class Opening {
   }
 
   /** Opens the endpoint's log and reads it. */
-  LoadedLog open() throws LogException, StartException {
+  Store open() throws LogException, StartException {
     if (config.endpoint() instanceof Endpoint.Sqlite) {
       return attempt();
     }
@@ -80,7 +87,7 @@ final class Opening {
     while (true) {
       pages.reached(Stage.DATABASE);
       try {
-        LoadedLog loaded = attempt();
+        Store loaded = attempt();
         outage.over();
         return loaded;
       } catch (LogException e) {
@@ -93,12 +100,12 @@ final class Opening {
     }
   }
 
-  private LoadedLog attempt() throws LogException, StartException {
+  private Store attempt() throws LogException, StartException {
     Endpoint kine = config.kine().endpoint();
     boolean replacesKine = config.kine().replaced();
     Endpoint endpoint =
         replacesKine ? Predecessor.storeInPlaceOf(kine, config.endpoint()) : config.endpoint();
-    if (config.history() != null && endpoint instanceof Endpoint.Server server) {
+    if (config.store().history() != null && endpoint instanceof Endpoint.Server server) {
       server.checkNamesWithHistory();
     }
     RevisionLog opened = openLog(endpoint);
@@ -122,7 +129,7 @@ final class Opening {
       opened.close();
       throw e;
     }
-    return read(opened, null);
+    return read(opened);
   }
 
   /** Each member of a quorum would serve a store of its own. */
@@ -158,9 +165,9 @@ final class Opening {
    * right only if another instance has written since.
    */
   private static boolean isInUse(Head head, StartException failure) {
-    boolean ofDatabase =
+    boolean databaseFailed =
         failure.getCause() != null && failure.getCause().getCause() instanceof LogException;
-    return head.position() > (ofDatabase ? 1 : 2);
+    return head.position() > (databaseFailed ? FRESH_POSITION : IMPORTED_POSITION);
   }
 
   private RevisionLog openLog(Endpoint endpoint) throws LogException, StartException {
@@ -186,35 +193,29 @@ final class Opening {
   /**
    * Reads an open log, and closes it if that fails. A request to stop aborts the read.
    *
-   * @param quorum null for a database or a single file
+   * @return a store that is not started yet
    * @throws StartException if the store is an old copy of an etcd's or a kine's data
    */
-  LoadedLog read(RevisionLog opened, @Nullable Quorum quorum) throws LogException, StartException {
+  Store read(RevisionLog opened) throws LogException, StartException {
     pages.reached(Stage.LOADING);
     current = opened;
     if (stopAsked.isDone()) {
-      breakOff();
+      abort();
     }
+    Store store;
     try {
-      LoadedLog loaded = LoadedLog.read(opened, quorum, config, clientUrls);
-      if (!config.isOn(Flag.IGNORE_NEWER_SOURCE)) {
-        checkSource(loaded);
-      }
-      return loaded;
-    } catch (LogException | StartException | RuntimeException e) {
-      opened.close();
-      throw e;
+      store = Store.load(opened, config.store(), host, cluster);
     } finally {
       current = null;
     }
-  }
-
-  private void checkSource(LoadedLog loaded) throws StartException {
     try {
-      Endpoint kine = config.kine().endpoint();
-      NewerSource.check(loaded.state(), config.endpoint(), kine, config.quorum());
-    } catch (StartException e) {
-      loaded.instances().leave();
+      if (!config.isOn(Flag.IGNORE_NEWER_SOURCE)) {
+        NewerSource.check(
+            store.state(), config.endpoint(), config.kine().endpoint(), config.quorum());
+      }
+      return store;
+    } catch (StartException | RuntimeException e) {
+      store.close();
       throw e;
     }
   }

@@ -20,11 +20,15 @@ import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.net.grpc.PortConfig;
 import dev.rowan.net.tls.TlsContexts;
-import dev.rowan.quorum.MemberFailure;
 import dev.rowan.quorum.Quorum;
+import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.telemetry.logging.Logging;
+import dev.rowan.store.Cluster;
+import dev.rowan.store.InstanceCluster;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.telemetry.metrics.CallTracers;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -42,8 +46,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,38 +68,33 @@ public final class Server implements AutoCloseable {
   /** How long running calls may take after a signal, as in etcd. */
   private static final Duration STOP_GRACE = Duration.ofSeconds(7);
 
-  /** Exit code of a process that cannot go on. */
-  private static final int EXIT_FATAL = 1;
-
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<ServerServiceDefinition> services = new ArrayList<>();
-  private final List<Runnable> streamEnds = new ArrayList<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private volatile List<URI> clientUrls = List.of();
 
   private Server() {}
 
-  /**
-   * Starts a server.
-   *
-   * @return once clients are served
-   * @throws StartException if it can't start. The parts that had started are stopped
-   */
+  /** Starts a server whose start can't be stopped, and whose failure is only logged. */
   public static Server start(ServerConfig config) throws StartException {
-    return start(config, new CompletableFuture<>());
+    return start(config, new CompletableFuture<>(), e -> LOG.error("the store cannot go on", e));
   }
 
   /**
-   * Starts a server.
+   * Starts a server. Its threads belong to the calling thread's group.
    *
-   * @param stopAsked completed when the process is asked to stop. This ends the wait for a quorum's
-   *     other members
+   * @param stopAsked completed when the server must stop. This ends the wait for a database or for
+   *     a quorum's other members
+   * @param failed receives the error after which the server cannot continue. See {@link Host}
+   * @return once clients are served
+   * @throws StartException if it can't start. The parts that had started are stopped
    */
-  public static Server start(ServerConfig config, CompletableFuture<Void> stopAsked)
+  public static Server start(
+      ServerConfig config, CompletableFuture<Void> stopAsked, Consumer<Throwable> failed)
       throws StartException {
     var server = new Server();
     try {
-      server.open(config, stopAsked);
+      server.open(config, stopAsked, failed);
       return server;
     } catch (StartException | RuntimeException e) {
       server.close();
@@ -101,7 +102,9 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  private void open(ServerConfig config, CompletableFuture<Void> stopAsked) throws StartException {
+  private void open(
+      ServerConfig config, CompletableFuture<Void> stopAsked, Consumer<Throwable> failed)
+      throws StartException {
     ServerConfig.Addresses addresses = config.addresses();
     boolean reusePort = config.isOn(Flag.SOCKET_REUSE_PORT);
     Metrics metrics = metrics(config);
@@ -121,19 +124,22 @@ public final class Server implements AutoCloseable {
       listen(port, addresses, monitors);
     }
 
-    Host host = new Host(() -> advertised(config), loops::current, Server::fatal);
-    Quorum quorum = openQuorum(config, starting, stopAsked);
-    LoadedLog read = load(config, quorum, host, starting, stopAsked);
-    Instance instance = part(new Instance(read, quorum, config, metrics, host));
-    var made = new Services(instance, config);
+    ThreadFactory storeThreads =
+        Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
+    Host host = new Host(storeThreads, MemoryBudget.ofHeap(), metrics, loops::current, failed);
+    Quorum quorum = openQuorum(config, starting, stopAsked, failed);
+    Cluster cluster = cluster(config, quorum);
+    Store store =
+        part(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
+    store.start();
+    var made = new Services(store, cluster, config, host);
     services.addAll(made.all());
-    streamEnds.add(() -> instance.endStreams(STOP_GRACE));
     addLockAndElection(config, made);
     Gateway gateway = gateway(config, tracers, threads);
-    Pages pages = made.pages(checks, threads);
+    Pages pages = made.pages(metrics, checks, threads);
     made.prepareLogins();
 
-    part(() -> port.stop(STOP_GRACE, () -> streamEnds.forEach(Runnable::run)));
+    part(() -> port.stop(STOP_GRACE, () -> store.endStreams(STOP_GRACE)));
     port.begin(services);
     Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
     clients.serve(Site.forClients(pages, gateway, console, access(config, made::authEnabled)));
@@ -145,9 +151,9 @@ public final class Server implements AutoCloseable {
       // This runs first at a stop, so that the next leader takes over calls that still run.
       part(quorum::handOver);
     }
-    if (instance.members != null) {
+    if (cluster instanceof QuorumCluster member) {
       // As in etcd, a member is ready once it counts as started: installers then add the next one.
-      CompletableFuture.anyOf(instance.members.published(), stopAsked, removed)
+      CompletableFuture.anyOf(member.members().published(), stopAsked, removed)
           .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
           .join();
     }
@@ -155,13 +161,11 @@ public final class Server implements AutoCloseable {
 
   private static Metrics metrics(ServerConfig config) {
     return new Metrics(
-        Version.rowan(),
-        config.duration(Flag.WARNING_UNARY_REQUEST_DURATION),
-        config.duration(Flag.WARNING_APPLY_DURATION));
+        Version.rowan(), config.monitoring().slowCall(), config.monitoring().slowCommit());
   }
 
   private CallTracers tracers(ServerConfig config, Metrics metrics) {
-    if (config.extensiveMetrics()) {
+    if (config.monitoring().extensive()) {
       metrics.rpc().enableExtensive();
     }
     return config.tracing() == null
@@ -177,7 +181,10 @@ public final class Server implements AutoCloseable {
   }
 
   private @Nullable Quorum openQuorum(
-      ServerConfig config, StartPages starting, CompletableFuture<Void> stopAsked)
+      ServerConfig config,
+      StartPages starting,
+      CompletableFuture<Void> stopAsked,
+      Consumer<Throwable> failed)
       throws StartException {
     if (config.quorum() == null) {
       return null;
@@ -190,7 +197,7 @@ public final class Server implements AutoCloseable {
         Predecessor.check(config.quorum(), endpoint);
       }
       Quorum quorum = Quorum.open(config.quorum(), endpoint.file(), stopAsked);
-      quorum.whenEnded(() -> removed.complete(null), Server::fatal);
+      quorum.whenEnded(() -> removed.complete(null), failed);
       return quorum;
     } catch (StartException e) {
       throw Predecessor.explain(e, config.quorum(), endpoint);
@@ -247,39 +254,27 @@ public final class Server implements AutoCloseable {
         ClientPort.BEGIN_MAX);
   }
 
-  private static LoadedLog load(
-      ServerConfig config,
-      @Nullable Quorum quorum,
-      Host host,
-      StartPages starting,
-      CompletableFuture<Void> stopAsked)
+  private Cluster cluster(ServerConfig config, @Nullable Quorum quorum) {
+    if (quorum != null) {
+      return new QuorumCluster(quorum, () -> advertised(config), config.timing().requestTimeout());
+    }
+    ServerConfig.Addresses addresses = config.addresses();
+    List<URI> urls = addresses.advertise().isEmpty() ? addresses.listen() : addresses.advertise();
+    return new InstanceCluster(config.name(), urls.toString(), () -> advertised(config));
+  }
+
+  private static Store load(Opening opening, ServerConfig config, @Nullable Quorum quorum)
       throws StartException {
     try {
-      var opening = new Opening(config, host.clientUrls(), starting, stopAsked);
-      return quorum == null ? opening.open() : opening.read(quorum.log(), quorum);
+      return quorum == null ? opening.open() : opening.read(quorum.log());
     } catch (LogException e) {
       throw unusable(config.endpoint(), e);
     }
   }
 
-  /** Ends the process: it must not go on without a working store. */
-  private static void fatal(Throwable cause) {
-    LOG.atError()
-        .addMarker(Logging.FATAL)
-        .setCause(cause)
-        .log("the store cannot go on; the process ends");
-    Runtime.getRuntime().halt(EXIT_FATAL);
-  }
-
-  /** Ends the process of a member that can't write its part of the quorum's log. */
-  private static void fatal(MemberFailure failure) {
-    LOG.atError().addMarker(Logging.FATAL).log(failure.toString());
-    Runtime.getRuntime().halt(EXIT_FATAL);
-  }
-
   /**
-   * Completed when the other members have removed this one from the quorum. The process is then to
-   * stop.
+   * Completed when the other members have removed this one from the quorum. The server must then be
+   * closed.
    */
   public CompletableFuture<Void> removed() {
     return removed;

@@ -2,57 +2,77 @@ package dev.rowan.server;
 
 import com.google.gson.JsonObject;
 import dev.rowan.api.access.AuthInterceptor;
+import dev.rowan.api.access.Authenticator;
+import dev.rowan.api.access.SurvivorGate;
 import dev.rowan.api.http.Health;
 import dev.rowan.api.http.Pages;
 import dev.rowan.api.rpc.AuthService;
 import dev.rowan.api.rpc.ClusterService;
 import dev.rowan.api.rpc.HistoryService;
-import dev.rowan.api.rpc.KvReads;
 import dev.rowan.api.rpc.KvService;
 import dev.rowan.api.rpc.LeaseService;
 import dev.rowan.api.rpc.MaintenanceService;
+import dev.rowan.api.rpc.Readers;
 import dev.rowan.api.rpc.RequestChecks;
 import dev.rowan.api.rpc.WatchService;
 import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.net.grpc.Limits;
+import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.Cluster;
+import dev.rowan.store.InstanceCluster;
+import dev.rowan.store.Store;
 import dev.rowan.store.auth.Passwords;
 import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.maintenance.Defragmenter;
-import dev.rowan.store.maintenance.HashCalls;
-import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.host.Host;
 import dev.rowan.telemetry.metrics.HealthMetrics;
+import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.telemetry.metrics.ResourceMetrics;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
-/** Makes the services and HTTP pages of an instance. Immutable. */
+/** The gRPC services and HTTP pages of a store. Immutable. */
 final class Services {
-  private final Instance instance;
+  private final Store store;
   private final ServerConfig config;
+  private final Cluster cluster;
+  private final Authenticator authenticator;
   private final Passwords passwords;
   private final AuthInterceptor interceptor;
 
-  Services(Instance instance, ServerConfig config) {
-    this.instance = instance;
+  Services(Store store, Cluster cluster, ServerConfig config, Host host) {
+    this.store = store;
     this.config = config;
-    this.passwords = new Passwords(config.number(Flag.BCRYPT_COST));
+    this.cluster = cluster;
+    this.authenticator = new Authenticator(store.auth(), config.auth().jwt(), store.sequencer());
+    this.passwords = new Passwords(config.auth().bcryptCost());
+    SurvivorGate survivor =
+        cluster instanceof QuorumCluster quorum
+            ? new SurvivorGate(
+                store::whenCurrent,
+                quorum.members()::leaderless,
+                config.timing().electionTimeout(),
+                store.threads().timer,
+                host.loop())
+            : null;
     this.interceptor =
         new AuthInterceptor(
-            instance.authenticator,
-            instance.state.index(),
-            instance.gate,
-            instance.survivor,
+            authenticator,
+            store.index(),
+            store.gate(),
+            survivor,
             config.isOn(Flag.CLIENT_CERT_AUTH));
   }
 
   /** Adds the checks of callers to a service. */
   ServerServiceDefinition guarded(ServerServiceDefinition service) {
     ServerServiceDefinition guarded = interceptor.guard(service);
-    return instance.members == null ? guarded : instance.members.guard(guarded);
+    return cluster instanceof QuorumCluster quorum ? quorum.members().guard(guarded) : guarded;
   }
 
   /**
@@ -65,152 +85,84 @@ final class Services {
     }
   }
 
-  /** Whether authentication is enabled. */
   boolean authEnabled() {
-    return instance.authenticator.state().enabled();
+    return authenticator.state().enabled();
   }
 
   /** Makes the services, except Lock and Election. Each one checks its callers. */
   List<ServerServiceDefinition> all() {
-    return unguarded().stream().map(this::guarded).toList();
-  }
-
-  private List<ServerServiceDefinition> unguarded() {
     Limits limits = config.limits();
-    RequestChecks checks = new RequestChecks(limits.txnOpsMax(), limits.requestBytesMax());
-    Quota quota =
-        new Quota(
-            limits.quotaBytes(),
-            instance.size,
-            instance.state.alarms(),
-            instance.sequencer,
-            instance.identity.memberId());
-    instance.metrics.gauge(
-        "etcd_server_quota_backend_bytes", "Quota of the database; -1 for none.", quota::bytes);
-    KvReads reads =
-        new KvReads(
-            instance.identity,
-            instance.authenticator,
-            instance.state.index(),
-            instance.state.values(),
-            instance.gate,
-            instance.reads);
-    KvService kv =
-        new KvService(
-            checks, instance.authenticator, quota, instance.sequencer, reads, instance.pruner);
-    return List.of(
-        kv.bindService(),
-        new WatchService(
-                instance.identity,
-                instance.authenticator,
-                instance.gate,
-                instance.hub,
-                limits.messageBytesMax())
-            .definition(),
-        new LeaseService(
-                instance.authenticator,
-                instance.sequencer,
-                quota,
-                config.timing().leaseTtlMin().toSeconds())
-            .bindService(),
-        new AuthService(
-                instance.authenticator,
-                config.auth().jwt(),
-                passwords,
-                checks,
-                instance.sequencer,
-                instance.gate,
-                instance.threads.hashing)
-            .bindService(),
-        cluster().bindService(),
-        maintenance(quota).bindService(),
-        new HistoryService(
-                instance.identity,
-                instance.authenticator,
-                instance.state.index(),
-                instance.gate,
-                instance.past.reads,
-                instance.past.store,
-                instance.past.resources)
-            .bindService());
+    var checks = new RequestChecks(limits.txnOpsMax(), limits.requestBytesMax());
+    var readers = Readers.of(store, store.threads().readers);
+    var snapshots = new Snapshots(store, config.endpoint().spoolFolder());
+    return Stream.of(
+            new KvService(store, authenticator, checks, readers).bindService(),
+            new WatchService(
+                    store.identity(),
+                    authenticator,
+                    store.gate(),
+                    store.hub(),
+                    limits.messageBytesMax())
+                .definition(),
+            new LeaseService(store, authenticator, config.timing().leaseTtlMin().toSeconds())
+                .bindService(),
+            new AuthService(store, authenticator, config.auth().jwt(), passwords, checks)
+                .bindService(),
+            clusterService(readers).bindService(),
+            new MaintenanceService(store, authenticator, snapshots).bindService(),
+            new HistoryService(store, authenticator).bindService())
+        .map(this::guarded)
+        .toList();
   }
 
-  private BindableService cluster() {
-    return instance.members == null
-        ? new ClusterService(
-            instance.identity, instance.instances, instance.reads, config.addresses().peers())
-        : instance.members.clusterService(instance.identity, instance.gate::whenCurrent);
-  }
-
-  private MaintenanceService maintenance(Quota quota) {
-    return new MaintenanceService(
-        instance.authenticator,
-        instance.sequencer,
-        new MaintenanceService.StatusSources(
-            instance.identity,
-            instance.state.index(),
-            instance.size,
-            quota,
-            instance.state.alarms(),
-            instance.state.downgrade(),
-            instance.leadership),
-        new HashCalls(
-            instance.identity,
-            instance.state.index(),
-            instance.revisionLog,
-            instance.compactionHashes,
-            instance.longTasks,
-            instance.threads.timer,
-            config.timing().requestTimeout()),
-        new Defragmenter(
-            instance.revisionLog,
-            instance.sequencer,
-            instance.size,
-            instance.threads.defragmenting,
-            instance.metrics),
-        snapshots());
-  }
-
-  private Snapshots snapshots() {
-    return new Snapshots(
-        instance.revisionLog,
-        instance.state.index(),
-        instance.pruner,
-        instance.identity,
-        instance.size,
-        config.endpoint().spoolFolder(),
-        instance.threads.snapshots);
+  private BindableService clusterService(Readers readers) {
+    return switch (cluster) {
+      case QuorumCluster quorum ->
+          quorum.members().clusterService(store.identity(), store::whenCurrent);
+      case InstanceCluster instances ->
+          new ClusterService(
+              store.identity(), instances.instances(), readers, config.addresses().peers());
+      default -> throw new IllegalArgumentException("no Cluster service for " + cluster);
+    };
   }
 
   /**
-   * Makes the HTTP pages.
+   * Makes the HTTP pages. Called once.
    *
    * @param checks counts the results of health checks
    * @param threads collect the metrics
    */
-  Pages pages(HealthMetrics checks, Executor threads) {
+  Pages pages(Metrics metrics, HealthMetrics checks, Executor threads) {
+    metrics
+        .registry()
+        .register(new ResourceMetrics(() -> store.resources().forMetrics(this::isPublic)));
     Health health =
         new Health(
-            instance.gate::whenCurrent,
-            instance.state.index(),
-            () -> instance.state.alarms().committed().all(),
-            instance.leadership,
+            store::whenCurrent,
+            store.index(),
+            () -> store.state().alarms().committed().all(),
+            store.leadership(),
             checks);
-    Pages.Versions versions =
-        new Pages.Versions(Version.ETCD, Version.ETCD_CLUSTER, Version.ETCD_STORAGE);
-    return new Pages(
-        health, instance.metrics.registry(), threads, () -> versions, this::raftStatus);
+    var versions = new Pages.Versions(Version.ETCD, Version.ETCD_CLUSTER, Version.ETCD_STORAGE);
+    return new Pages(health, metrics.registry(), threads, () -> versions, this::raftStatus);
+  }
+
+  /** Whether /metrics, which needs no login, may name a key prefix. */
+  private boolean isPublic(String prefix) {
+    return !authEnabled()
+        || config.http().metricsPrefixes().stream()
+            .anyMatch(each -> each.equals("*") || prefix.startsWith(each));
   }
 
   /** The parts of etcd's Raft status that have a meaning in Rowan. */
   private JsonObject raftStatus() {
-    Leadership.Place place = instance.leadership.place();
+    Leadership.Place place = store.leadership().place();
     JsonObject status = new JsonObject();
-    status.addProperty("id", Long.toHexString(instance.identity.memberId()));
+    status.addProperty("id", Long.toHexString(store.identity().memberId()));
     status.addProperty("term", place.term());
     status.addProperty("commit", place.index());
     status.addProperty("lead", Long.toHexString(place.leaderId()));
-    status.addProperty("raftState", instance.leadership.leads() ? "StateLeader" : "StateFollower");
+    status.addProperty("raftState", store.leadership().leads() ? "StateLeader" : "StateFollower");
     status.addProperty("applied", place.appliedIndex());
     return status;
   }

@@ -1,4 +1,4 @@
-/** {@code Main}, and how a server is put together. */
+/** A server: opens a store and serves it on ports. */
 @NullMarked
 package dev.rowan.server;
 

@@ -107,7 +107,7 @@ class InspectOptionsTest {
                 List.of(),
                 Map.of("ROWAN_HISTORY_RETENTION", "24h", "ROWAN_ENABLE_CONSOLE", "true"),
                 false);
-    var history = Objects.requireNonNull(serve.config().history());
+    var history = Objects.requireNonNull(serve.config().store().history());
 
     assertThat(serve.config().isOn(Flag.ENABLE_CONSOLE)).isTrue();
     assertThat(history.retention()).hasHours(24);
@@ -129,7 +129,7 @@ class InspectOptionsTest {
     var serve =
         (Invocation.Serve) CommandLine.parse(List.of("--history-quota-bytes=1"), Map.of(), false);
 
-    assertThat(serve.config().history()).isNull();
+    assertThat(serve.config().store().history()).isNull();
     assertThat(serve.notes())
         .extracting(Flags.Note::message)
         .contains("this flag has no effect without --history-retention");

@@ -163,13 +163,22 @@ class KineOptionsTest {
 
   @Test
   void compactionIsOffByDefault() throws UsageException {
-    assertThat(config("").retention()).isEqualTo(served("--name=default").retention());
-    assertThat(config("--compact-interval=5m --compact-min-retain=7").retention())
+    assertThat(config("").store().compaction().retention())
+        .isEqualTo(served("--name=default").store().compaction().retention());
+    assertThat(
+            config("--compact-interval=5m --compact-min-retain=7").store().compaction().retention())
         .isEqualTo(
-            served("--auto-compaction-mode=revision --auto-compaction-retention=7").retention());
-    assertThat(config("--compact-interval=5m --compact-min-retain=0").retention())
+            served("--auto-compaction-mode=revision --auto-compaction-retention=7")
+                .store()
+                .compaction()
+                .retention());
+    assertThat(
+            config("--compact-interval=5m --compact-min-retain=0").store().compaction().retention())
         .isEqualTo(
-            served("--auto-compaction-mode=revision --auto-compaction-retention=1").retention());
+            served("--auto-compaction-mode=revision --auto-compaction-retention=1")
+                .store()
+                .compaction()
+                .retention());
   }
 
   @Test

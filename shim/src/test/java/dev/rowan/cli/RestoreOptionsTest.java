@@ -29,7 +29,7 @@ class RestoreOptionsTest {
   }
 
   private static Invocation restore(RestoreSource from, String sqlite) {
-    return new Invocation.Restore(from, new Endpoint.Sqlite(Path.of(sqlite, "rowan.db")), null);
+    return new Invocation.RestoreJob(from, new Endpoint.Sqlite(Path.of(sqlite, "rowan.db")), null);
   }
 
   @Test
@@ -71,17 +71,18 @@ class RestoreOptionsTest {
     String cluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2";
     String line = "restore s.db --data-dir=/d --name a --initial-cluster=" + cluster;
     SeededMember member =
-        Objects.requireNonNull(((Invocation.Restore) parse(line, Map.of())).member());
+        Objects.requireNonNull(((Invocation.RestoreJob) parse(line, Map.of())).member());
 
     assertThat(member.file()).isEqualTo(Path.of("/d", "rowan.db"));
     assertThat(member.folder()).isEqualTo(Path.of("/d", "raft"));
     String other = line.replace("--name a", "--name b") + " --initial-cluster-token=etcd-cluster";
-    SeededMember b = Objects.requireNonNull(((Invocation.Restore) parse(other, Map.of())).member());
+    SeededMember b =
+        Objects.requireNonNull(((Invocation.RestoreJob) parse(other, Map.of())).member());
     assertThat(b.members()).isEqualTo(member.members());
     assertThat(b.memberId()).isNotEqualTo(member.memberId());
     Map<String, String> env =
         Map.of("ETCD_DATA_DIR", "/d", "ETCD_NAME", "b", "ETCD_INITIAL_CLUSTER", cluster);
-    assertThat(((Invocation.Restore) parse("restore s.db", env)).member()).isEqualTo(b);
+    assertThat(((Invocation.RestoreJob) parse("restore s.db", env)).member()).isEqualTo(b);
   }
 
   @ParameterizedTest

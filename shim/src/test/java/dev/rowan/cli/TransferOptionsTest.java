@@ -45,7 +45,7 @@ class TransferOptionsTest {
 
   @Test
   void copyTakesTwoEndpoints() throws Exception {
-    Invocation.Copy copy = (Invocation.Copy) parse("copy sqlite:///a.db postgres://u:p@h/d");
+    Invocation.CopyJob copy = (Invocation.CopyJob) parse("copy sqlite:///a.db postgres://u:p@h/d");
 
     assertThat(copy.from()).isEqualTo(new Endpoint.Sqlite(Path.of("/a.db")));
     assertThat(copy.to()).hasToString("postgres://h/d");
@@ -56,7 +56,7 @@ class TransferOptionsTest {
     String line =
         "import --from=https://h:1 --cacert /ca --cert /c --key /k --user a:b --prefix p"
             + " --data-dir /d";
-    Invocation.LiveImport read = (Invocation.LiveImport) parse(line);
+    Invocation.LiveImportJob read = (Invocation.LiveImportJob) parse(line);
     LiveSource source = read.from();
 
     assertThat(read.to()).isEqualTo(new Endpoint.Sqlite(Path.of("/d/rowan.db")));
@@ -73,7 +73,7 @@ class TransferOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"http://my_etcd:2379", "https://my_etcd", "http://a.b_c-1:1/"})
   void theNameOfAnEtcdMayHaveAnUnderscore(String url) throws Exception {
-    Invocation.LiveImport read = (Invocation.LiveImport) parse("import --from " + url);
+    Invocation.LiveImportJob read = (Invocation.LiveImportJob) parse("import --from " + url);
 
     assertThat(read.from().endpoint()).hasToString(url);
   }
@@ -82,7 +82,8 @@ class TransferOptionsTest {
   void variablesSetTheUserAndTheStore() throws Exception {
     Map<String, String> env =
         Map.of("ROWAN_IMPORT_USER", "a:b", "ETCD_DATA_DIR", "/d", "ETCD_LISTEN_PEER_URLS", "x");
-    Invocation.LiveImport read = (Invocation.LiveImport) parse("import --from http://h:1", env);
+    Invocation.LiveImportJob read =
+        (Invocation.LiveImportJob) parse("import --from http://h:1", env);
 
     assertThat(read.from().user()).isEqualTo("a:b");
     assertThat(read.to()).isEqualTo(new Endpoint.Sqlite(Path.of("/d/rowan.db")));
@@ -90,9 +91,10 @@ class TransferOptionsTest {
 
   @Test
   void importTakesKinesDatabaseOrASnapshot() throws Exception {
-    Invocation.KineImport kine =
-        (Invocation.KineImport) parse("import --from kine:sqlite:///k.db --data-dir /d");
-    Invocation.Restore restore = (Invocation.Restore) parse("import --from s.db --data-dir /d");
+    Invocation.KineImportJob kine =
+        (Invocation.KineImportJob) parse("import --from kine:sqlite:///k.db --data-dir /d");
+    Invocation.RestoreJob restore =
+        (Invocation.RestoreJob) parse("import --from s.db --data-dir /d");
 
     assertThat(kine.from()).isEqualTo(new Endpoint.Sqlite(Path.of("/k.db")));
     assertThat(kine.to()).isEqualTo(restore.endpoint());
@@ -103,7 +105,8 @@ class TransferOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"import --from /etcd", "restore /etcd"})
   void anEtcdsLogMayBeElsewhere(String line) throws Exception {
-    Invocation.Restore restore = (Invocation.Restore) parse(line + " --wal-dir /log --data-dir /d");
+    Invocation.RestoreJob restore =
+        (Invocation.RestoreJob) parse(line + " --wal-dir /log --data-dir /d");
 
     assertThat(restore.from())
         .isEqualTo(new RestoreSource(Path.of("/etcd"), Path.of("/log"), false, 0));
@@ -115,7 +118,7 @@ class TransferOptionsTest {
   void kinesDatabaseMayFollowFromTheTarget(String line) throws Exception {
     Map<String, String> env = Map.of("ROWAN_ENDPOINT", "postgres://u:p@h/?sslmode=require");
 
-    Invocation.KineImport kine = (Invocation.KineImport) parse("import " + line, env);
+    Invocation.KineImportJob kine = (Invocation.KineImportJob) parse("import " + line, env);
 
     assertThat(kine.to()).hasToString("postgres://h/rowan");
     assertThat(kine.from())
@@ -125,7 +128,8 @@ class TransferOptionsTest {
 
   @Test
   void exportTakesAFile() throws Exception {
-    Invocation.Export export = (Invocation.Export) parse("export s.db --endpoint sqlite:///a.db");
+    Invocation.ExportJob export =
+        (Invocation.ExportJob) parse("export s.db --endpoint sqlite:///a.db");
 
     assertThat(export.from()).isEqualTo(new Endpoint.Sqlite(Path.of("/a.db")));
     assertThat(export.file()).isEqualTo(Path.of("s.db"));

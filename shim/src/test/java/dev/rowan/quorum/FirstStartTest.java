@@ -154,7 +154,7 @@ class FirstStartTest {
 
   private SeededMember restore(String flags) throws Exception {
     SeededMember member =
-        requireNonNull(((Invocation.Restore) parse("restore s.db " + flags)).member());
+        requireNonNull(((Invocation.RestoreJob) parse("restore s.db " + flags)).member());
     try (Filling filling = member.fill(1)) {
       Head _ = filling.finish(5, -1, 0);
     }

@@ -3,6 +3,7 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.api.http.RawConnection;
+import dev.rowan.embed.EmbeddedRowan;
 import java.io.ByteArrayInputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsoleTest {
   @TempDir Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
-  private Server server;
+  private EmbeddedRowan server;
 
   @BeforeEach
   void start() throws Exception {
@@ -170,6 +171,6 @@ class ConsoleTest {
   }
 
   private String url() {
-    return server.clientUrls().getFirst().toString();
+    return server.clientUrl().toString();
   }
 }

@@ -86,7 +86,7 @@ class ForwardingTest {
       PutResponse response = kv.put(put("v" + i));
 
       assertThat(response.getHeader())
-          .isEqualTo(members.other.instance.identity.header(response.getHeader().getRevision()));
+          .isEqualTo(members.other.instance.identity().header(response.getHeader().getRevision()));
       RangeResponse read = serializable(members.other);
       assertThat(read.getKvs(0).getModRevision()).isEqualTo(response.getHeader().getRevision());
       assertThat(read.getKvs(0).getValue().toStringUtf8()).isEqualTo("v" + i);
@@ -229,7 +229,7 @@ class ForwardingTest {
   @Test
   void whatALeaderDoesByItselfEndsWithItsLeadership() {
     members.one.access.leaderless = true;
-    var term = members.one.instance.sequencer.submit(new Command.BeginTerm(9));
+    var term = members.one.instance.sequencer().submit(new Command.BeginTerm(9));
     members.lead(members.other);
 
     assertThat(term)
@@ -271,10 +271,13 @@ class ForwardingTest {
     members.other.relay.changed(7, 0);
     Future<PutResponse> late = asked("late");
     await().until(() -> !late.isDone());
-    members.other.instance.sequencer.refuseLate(System.nanoTime());
+    members.other.instance.sequencer().refuseLate(System.nanoTime());
     assertThat(late.isDone()).isFalse();
-    members.other.instance.sequencer.refuseLate(
-        System.nanoTime() + Duration.ofSeconds(8).toNanos());
+    members
+        .other
+        .instance
+        .sequencer()
+        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(late))
         .hasRootCauseMessage("DEADLINE_EXCEEDED: context deadline exceeded");
@@ -293,8 +296,11 @@ class ForwardingTest {
     members.lead(members.one);
     Future<PutResponse> after = asked("after");
     await().until(() -> members.other.heldCalls() == 2);
-    members.other.instance.sequencer.refuseLate(
-        System.nanoTime() + Duration.ofSeconds(8).toNanos());
+    members
+        .other
+        .instance
+        .sequencer()
+        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(before))
         .hasRootCauseMessage(
@@ -309,8 +315,11 @@ class ForwardingTest {
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
     members.other.relay.changed(7, 0);
-    members.other.instance.sequencer.refuseLate(
-        System.nanoTime() + Duration.ofSeconds(8).toNanos());
+    members
+        .other
+        .instance
+        .sequencer()
+        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(asked))
         .hasRootCauseMessage(
@@ -324,7 +333,7 @@ class ForwardingTest {
     for (int i = 0; i <= 10_000; i++) {
       TestCall<PutResponse> call = new TestCall<>();
       calls.add(call);
-      members.other.instance.sequencer.submit(new Command.Put(put("v")), Caller.NOBODY, call);
+      members.other.instance.sequencer().submit(new Command.Put(put("v")), Caller.NOBODY, call);
     }
 
     assertThat(calls.removeLast().answer)
@@ -333,11 +342,11 @@ class ForwardingTest {
         .withMessageContaining("etcdserver: too many requests");
     assertThat(calls).noneMatch(call -> call.answer.isDone());
     calls.getFirst().cancel();
-    members.other.instance.sequencer.refuseLate(System.nanoTime());
+    members.other.instance.sequencer().refuseLate(System.nanoTime());
     TestCall<PutResponse> next = new TestCall<>();
-    members.other.instance.sequencer.submit(new Command.Put(put("v")), Caller.NOBODY, next);
+    members.other.instance.sequencer().submit(new Command.Put(put("v")), Caller.NOBODY, next);
     assertThat(next.answer.isDone()).isFalse();
-    members.other.instance.sequencer.close();
+    members.other.instance.sequencer().close();
     assertThat(next.answer)
         .failsWithin(Duration.ofSeconds(20))
         .withThrowableThat()
@@ -357,8 +366,8 @@ class ForwardingTest {
 
     assertThat(reply.getAnswers(0).getRefusal()).isEqualTo("INTERNAL");
     assertThat(PutResponse.parseFrom(reply.getAnswers(1).getResponse()).getHeader())
-        .isEqualTo(members.one.instance.identity.header(2));
-    assertThat(reply.getPosition()).isEqualTo(members.one.instance.sequencer.head().position());
+        .isEqualTo(members.one.instance.identity().header(2));
+    assertThat(reply.getPosition()).isEqualTo(members.one.instance.sequencer().head().position());
     assertThat(members.one.relay.call(5, ByteString.copyFromUtf8("\n")))
         .failsWithin(Duration.ofSeconds(20));
   }
@@ -367,9 +376,9 @@ class ForwardingTest {
   @Test
   void eachMemberDoesItsOwn() throws Exception {
     int before = members.other.calls.get();
-    long term = get(members.other.instance.sequencer.submit(new Command.BeginTerm(9)));
+    long term = get(members.other.instance.sequencer().submit(new Command.BeginTerm(9)));
     int ended =
-        get(members.other.instance.sequencer.submit(new Command.ExpireLeases(10, Duration.ZERO)));
+        get(members.other.instance.sequencer().submit(new Command.ExpireLeases(10, Duration.ZERO)));
 
     assertThat(term).isEqualTo(9);
     assertThat(ended).isZero();
@@ -381,7 +390,7 @@ class ForwardingTest {
     members.other.way = Way.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
-    members.other.instance.sequencer.close();
+    members.other.instance.sequencer().close();
 
     assertThatThrownBy(() -> get(asked))
         .hasRootCauseMessage("UNAVAILABLE: etcdserver: server stopped");

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.cli.Main;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
 import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
@@ -53,8 +54,8 @@ class HistoryServerTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static ManagedChannel connect(Server server) {
-    URI url = server.clientUrls().getFirst();
+  private static ManagedChannel connect(EmbeddedRowan server) {
+    URI url = server.clientUrl();
     return Grpc.newChannelBuilder(
             url.getHost() + ":" + url.getPort(), InsecureChannelCredentials.create())
         .build();
@@ -93,7 +94,7 @@ class HistoryServerTest {
 
   @Test
   void compactedChangesStayInTheHistory() throws Exception {
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       live(channel);
       var history = HistoryGrpc.newBlockingStub(channel);
@@ -125,11 +126,11 @@ class HistoryServerTest {
   @Test
   void commandsReadAServerAndItsDatabase() throws Exception {
     String changes;
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       live(channel);
       channel.shutdownNow();
-      String url = "--endpoints=" + server.clientUrls().getFirst();
+      String url = "--endpoints=" + server.clientUrl();
 
       Output history = run("history", "greeting", url);
       Output then = run("show", "greeting", "--at=3", url);
@@ -160,16 +161,16 @@ class HistoryServerTest {
 
   @Test
   void commandsShowWhatIsKnownOfAStoreThatIsOlderThanItsHistory() throws Exception {
-    try (Server server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "older", "");
       channel.shutdownNow();
     }
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       live(channel);
       channel.shutdownNow();
-      String url = "--endpoints=" + server.clientUrls().getFirst();
+      String url = "--endpoints=" + server.clientUrl();
 
       Output deleted = run("deleted", "g", "--since=2025-01-01T00:00:00Z", url);
 
@@ -187,7 +188,7 @@ class HistoryServerTest {
   void manifestsBringBackAllThatWasDeleted() throws Exception {
     int objects = 600;
     String prefix = "/registry/configmaps/shop/";
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       for (int i = 0; i < objects; i++) {
         put(
@@ -222,7 +223,7 @@ class HistoryServerTest {
 
   @Test
   void theGatewayServesItToo() throws Exception {
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       live(channel);
       channel.shutdownNow();
@@ -230,8 +231,7 @@ class HistoryServerTest {
       HttpResponse<String> answer =
           HttpClient.newHttpClient()
               .send(
-                  HttpRequest.newBuilder(
-                          server.clientUrls().getFirst().resolve("/v3/history/changes"))
+                  HttpRequest.newBuilder(server.clientUrl().resolve("/v3/history/changes"))
                       .POST(
                           HttpRequest.BodyPublishers.ofString(
                               "{\"key\":\"Z3JlZXRpbmc=\",\"form\":\"TEXT\",\"limit\":1}"))
@@ -244,7 +244,7 @@ class HistoryServerTest {
 
   @Test
   void resourcesAreCounted() throws Exception {
-    try (Server server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/pods/default/a", "12345");
       put(channel, "/registry/pods/shop/a", "12345");
@@ -303,12 +303,12 @@ class HistoryServerTest {
 
   @Test
   void aShortNameNeedsOnlyThePermissionForWhatItMeans() throws Exception {
-    try (Server server = SingleServer.start(folder, "--bcrypt-cost=4")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/deployments/shop/web", "here");
       addReader(channel, "/registry/", "/registry0");
       channel.shutdownNow();
-      String url = "--endpoints=" + server.clientUrls().getFirst();
+      String url = "--endpoints=" + server.clientUrl();
 
       Output found = run("show", "deployments/shop/web", "--user=reader:p", url);
       Output missing = run("show", "deployments/shop/api", "--user=reader:p", url);
@@ -324,7 +324,7 @@ class HistoryServerTest {
 
   @Test
   void permissionsAreThoseOfARange() throws Exception {
-    try (Server server = SingleServer.start(folder, "--bcrypt-cost=4")) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "a/1", "");
       put(channel, "b/1", "");

@@ -2,8 +2,7 @@ package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.cli.CommandLine;
-import dev.rowan.cli.Invocation;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.net.tls.Authority;
 import java.io.BufferedReader;
 import java.io.InputStream;
@@ -16,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class Http2Test {
   @TempDir Path folder;
   private HttpClient client;
-  private Server server;
+  private EmbeddedRowan server;
 
   @BeforeEach
   void start() throws Exception {
@@ -39,7 +37,7 @@ class Http2Test {
             "--cert-file=" + pair.get(0),
             "--key-file=" + pair.get(1),
             "--unsafe-no-fsync");
-    server = Server.start(((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config());
+    server = EmbeddedRowan.start(flags.toArray(String[]::new));
     client = HttpClient.newBuilder().sslContext(authority.clientContext(null)).build();
   }
 
@@ -50,7 +48,7 @@ class Http2Test {
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create(server.clientUrls().getFirst() + path));
+    return HttpRequest.newBuilder(URI.create(server.clientUrl() + path));
   }
 
   private HttpRequest post(String path, String json) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import dev.rowan.api.http.RawConnection;
+import dev.rowan.embed.EmbeddedRowan;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,7 +34,7 @@ class HttpServerTest {
 
   @TempDir Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
-  private Server server;
+  private EmbeddedRowan server;
 
   @BeforeEach
   void start() throws Exception {
@@ -46,7 +47,7 @@ class HttpServerTest {
     server.close();
   }
 
-  private Server start(String... flags) throws Exception {
+  private EmbeddedRowan start(String... flags) throws Exception {
     return SingleServer.start(folder, flags);
   }
 
@@ -349,7 +350,7 @@ class HttpServerTest {
   }
 
   private InetSocketAddress address() {
-    URI url = server.clientUrls().getFirst();
+    URI url = server.clientUrl();
     return new InetSocketAddress(url.getHost(), url.getPort());
   }
 

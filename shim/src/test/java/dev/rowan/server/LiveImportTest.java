@@ -7,6 +7,7 @@ import dev.rowan.backup.transfer.Imported;
 import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.etcdserverpb.AuthDisableRequest;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
@@ -35,13 +36,13 @@ class LiveImportTest {
   private static final String PASSWORD = "secret";
 
   @TempDir Path folder;
-  private Server server;
+  private EmbeddedRowan server;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
     server = SingleServer.start(folder, "--bcrypt-cost=4");
-    URI url = server.clientUrls().getFirst();
+    URI url = server.clientUrl();
     channel = NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();
     var auth = AuthGrpc.newBlockingStub(channel);
     var _ =
@@ -89,12 +90,7 @@ class LiveImportTest {
   void aTokenThatEndsMeanwhileIsRenewed() throws Exception {
     LiveSource from =
         new LiveSource(
-            server.clientUrls().getFirst(),
-            null,
-            null,
-            null,
-            ROOT + ":" + PASSWORD,
-            ByteString.EMPTY);
+            server.clientUrl(), null, null, null, ROOT + ":" + PASSWORD, ByteString.EMPTY);
     Endpoint to = Endpoint.parse("sqlite://" + folder.resolve("to.db"), folder);
     List<Long> percents = new ArrayList<>();
 

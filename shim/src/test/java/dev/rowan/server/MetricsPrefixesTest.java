@@ -3,6 +3,7 @@ package dev.rowan.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.embed.EmbeddedRowan;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -32,7 +33,7 @@ class MetricsPrefixesTest {
         "--metrics-key-prefixes=*              | /registry/pods/ /acme/ globex/"
       })
   void withUsersOnlyTheListedPrefixesAreNamed(String flag, String named) throws Exception {
-    try (Server server = SingleServer.start(folder, flag, "--bcrypt-cost=4");
+    try (EmbeddedRowan server = SingleServer.start(folder, flag, "--bcrypt-cost=4");
         HttpClient client = HttpClient.newHttpClient()) {
       for (String key : List.of("/registry/pods/a/b", "/acme/a", "globex/a")) {
         String encoded = Base64.getEncoder().encodeToString(key.getBytes(UTF_8));
@@ -48,15 +49,15 @@ class MetricsPrefixesTest {
     }
   }
 
-  private static List<String> labels(HttpClient client, Server server) throws Exception {
-    var request = HttpRequest.newBuilder(server.clientUrls().getFirst().resolve("/metrics"));
+  private static List<String> labels(HttpClient client, EmbeddedRowan server) throws Exception {
+    var request = HttpRequest.newBuilder(server.clientUrl().resolve("/metrics"));
     String page = client.send(request.build(), BodyHandlers.ofString()).body();
     return LABEL.matcher(page).results().map(found -> found.group(1)).toList();
   }
 
-  private static void call(HttpClient client, Server server, String path, String body)
+  private static void call(HttpClient client, EmbeddedRowan server, String path, String body)
       throws Exception {
-    var request = HttpRequest.newBuilder(server.clientUrls().getFirst().resolve(path));
+    var request = HttpRequest.newBuilder(server.clientUrl().resolve(path));
     HttpResponse<String> answer =
         client.send(request.POST(BodyPublishers.ofString(body)).build(), BodyHandlers.ofString());
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);

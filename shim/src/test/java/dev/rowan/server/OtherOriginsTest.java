@@ -3,6 +3,7 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.api.http.RawConnection;
+import dev.rowan.embed.EmbeddedRowan;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OtherOriginsTest {
   private static final String OTHER = "Origin: https://other.example\r\n";
 
-  private static Server listing;
+  private static EmbeddedRowan listing;
 
   @TempDir Path folder;
 
@@ -66,7 +67,7 @@ class OtherOriginsTest {
 
   @Test
   void everyOriginIsAllowedByDefaultAsInEtcd() throws Exception {
-    try (Server server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(folder)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" 200 ", "allow-origin: *");
     }
   }
@@ -74,18 +75,19 @@ class OtherOriginsTest {
   @ParameterizedTest
   @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
   void theConsoleClosesOtherOriginsUnlessTheyAreNamed(String flag, int status) throws Exception {
-    try (Server server = SingleServer.start(folder, "--enable-console", flag)) {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--enable-console", flag)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
       assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))
           .isEqualTo(status == 200);
     }
   }
 
-  private static String post(Server server, String path, String headers) throws Exception {
+  private static String post(EmbeddedRowan server, String path, String headers) throws Exception {
     return send(server, "POST " + path, headers + "Content-Length: 14\r\n\r\n{\"key\":\"YQ==\"}");
   }
 
-  private static String upgrade(Server server, String path, String headers) throws Exception {
+  private static String upgrade(EmbeddedRowan server, String path, String headers)
+      throws Exception {
     return send(
         server,
         "GET " + path,
@@ -95,8 +97,8 @@ class OtherOriginsTest {
   }
 
   /** Returns the head of the response. */
-  private static String send(Server server, String line, String rest) throws Exception {
-    URI url = server.clientUrls().getFirst();
+  private static String send(EmbeddedRowan server, String line, String rest) throws Exception {
+    URI url = server.clientUrl();
     try (var connection = new RawConnection(new InetSocketAddress(url.getHost(), url.getPort()))) {
       return connection
           .send(line + " HTTP/1.1\r\nHost: rowan.example:2379\r\n" + rest)

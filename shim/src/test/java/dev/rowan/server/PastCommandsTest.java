@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.Main;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -61,8 +62,8 @@ class PastCommandsTest {
 
   @Test
   void allThatIsKnownComesBackWithoutATimeAndTheRestIsNoted() throws Exception {
-    try (Server server = SingleServer.start(folder, "--history-retention=1h")) {
-      URI url = server.clientUrls().getFirst();
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+      URI url = server.clientUrl();
       ManagedChannel channel =
           Grpc.newChannelBuilder(
                   url.getHost() + ":" + url.getPort(), InsecureChannelCredentials.create())

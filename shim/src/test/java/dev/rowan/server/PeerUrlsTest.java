@@ -2,6 +2,7 @@ package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.embed.EmbeddedRowan;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,9 +16,9 @@ class PeerUrlsTest {
   @TempDir Path folder;
 
   private String members(String... flags) throws Exception {
-    try (Server server = SingleServer.start(folder, flags);
+    try (EmbeddedRowan server = SingleServer.start(folder, flags);
         HttpClient client = HttpClient.newHttpClient()) {
-      URI list = server.clientUrls().getFirst().resolve("/v3/cluster/member/list");
+      URI list = server.clientUrl().resolve("/v3/cluster/member/list");
       HttpRequest request =
           HttpRequest.newBuilder(list).POST(HttpRequest.BodyPublishers.ofString("{}")).build();
       return client.send(request, BodyHandlers.ofString()).body();

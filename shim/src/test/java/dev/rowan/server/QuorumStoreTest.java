@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -18,12 +17,12 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.quorum.Quorum;
+import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.QuorumLog;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.telemetry.metrics.CallTracers;
-import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.store.Store;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +59,7 @@ class QuorumStoreTest {
   private final Map<Integer, String> moved = new ConcurrentHashMap<>();
   private final List<Member> members = new ArrayList<>();
 
-  private record Member(QuorumLog log, Instance instance, LocalChannel local) {
+  private record Member(QuorumLog log, Store instance, LocalChannel local) {
     KVGrpc.KVBlockingStub kv() {
       return KVGrpc.newBlockingStub(local.channel());
     }
@@ -139,26 +138,9 @@ class QuorumStoreTest {
             withShortLog(Objects.requireNonNull(config.quorum())),
             ((Endpoint.Sqlite) config.endpoint()).file(),
             new CompletableFuture<>());
-    Instance instance =
-        new Instance(
-            LoadedLog.read(quorum.log(), quorum, config, List::of),
-            quorum,
-            config,
-            new Metrics("test"),
-            new Host(
-                List::of,
-                () -> Runnable::run,
-                defect -> {
-                  throw new AssertionError(defect);
-                }));
-    return new Member(
-        quorum.log(),
-        instance,
-        LocalChannel.open(
-            new Services(instance, config).all(),
-            config.limits().messageBytesMax(),
-            CallTracers.none(),
-            new ForwardedCredentials()));
+    var member = new QuorumCluster(quorum, List::of, config.timing().requestTimeout());
+    LocalStore opened = LocalStore.open(quorum.log(), config, member);
+    return new Member(quorum.log(), opened.store(), opened.local());
   }
 
   private String url(int id) {

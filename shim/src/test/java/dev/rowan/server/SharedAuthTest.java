@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.RevisionLog;
@@ -41,8 +40,7 @@ import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
-import dev.rowan.telemetry.metrics.CallTracers;
-import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.store.Store;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
@@ -75,7 +73,7 @@ class SharedAuthTest {
   /** Those that the other instance may read, once it is told to heed them. */
   private final Semaphore pages = new Semaphore(1);
 
-  private record Opened(Instance instance, LocalChannel local) {
+  private record Opened(Store instance, LocalChannel local) {
     Channel as(String token) {
       Metadata headers = new Metadata();
       headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
@@ -91,25 +89,8 @@ class SharedAuthTest {
 
   private Opened open(SharedLog shared, String name) throws Exception {
     ServerConfig config = config("--name=" + name);
-    Instance instance =
-        new Instance(
-            LoadedLog.read(shared, null, config, List::of),
-            null,
-            config,
-            new Metrics("test"),
-            new Host(
-                List::of,
-                () -> Runnable::run,
-                defect -> {
-                  throw new AssertionError(defect);
-                }));
-    return new Opened(
-        instance,
-        LocalChannel.open(
-            new Services(instance, config).all(),
-            config.limits().messageBytesMax(),
-            CallTracers.none(),
-            new ForwardedCredentials()));
+    LocalStore opened = LocalStore.open(shared, config);
+    return new Opened(opened.store(), opened.local());
   }
 
   private ServerConfig config(String... flags) throws UsageException {
@@ -255,7 +236,7 @@ class SharedAuthTest {
     var current =
         KVGrpc.newFutureStub(other.as(login("root")))
             .range(RangeRequest.newBuilder().setKey(KEY).build());
-    await().until(() -> other.instance.state.index().view().revision() >= secret);
+    await().until(() -> other.instance.state().index().view().revision() >= secret);
     var read = alice.range(stale);
     pages.release(1_000);
 
@@ -276,7 +257,7 @@ class SharedAuthTest {
     }
 
     var current = reader.range(RangeRequest.newBuilder().setKey(KEY).build());
-    await().until(() -> other.instance.state.index().view().revision() > first);
+    await().until(() -> other.instance.state().index().view().revision() > first);
     var _ =
         KVGrpc.newBlockingStub(one.as(login("root")))
             .compact(CompactionRequest.newBuilder().setRevision(last).setPhysical(true).build());

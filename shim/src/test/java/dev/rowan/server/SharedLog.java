@@ -106,7 +106,7 @@ final class SharedLog implements RevisionLog {
   @Override
   public long awaitAppend(Duration atMost) throws InterruptedException {
     boolean told = new Semaphore(0).tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
-    return told ? 1 : NOTHING_TOLD;
+    return told ? 1 : NO_NOTIFICATION;
   }
 
   @Override
@@ -129,9 +129,9 @@ final class SharedLog implements RevisionLog {
   }
 
   @Override
-  public void idle() throws LogException {
+  public boolean idle() throws LogException {
     synchronized (log) {
-      log.idle();
+      return log.idle();
     }
   }
 

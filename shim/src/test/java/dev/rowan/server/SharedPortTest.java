@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,7 +46,7 @@ final class SharedPortTest {
         String endpoint =
             "postgres://u@127.0.0.1:" + database.getLocalPort() + "/d?sslmode=disable";
         ServerConfig config = config("--endpoint=" + endpoint, clients, monitors);
-        waiting = threads.submit(() -> Server.start(config, stop));
+        waiting = threads.submit(() -> Server.start(config, stop, Assertions::fail));
         database.setSoTimeout(ATTEMPT_MILLIS_MAX);
         database.accept().close();
 

@@ -106,7 +106,7 @@ final class ToldLog {
           ToldLog.this.wait(left);
         }
         if (position <= told) {
-          return RevisionLog.NOTHING_TOLD;
+          return RevisionLog.NO_NOTIFICATION;
         }
         told = position;
         return position;

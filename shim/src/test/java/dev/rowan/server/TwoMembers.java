@@ -3,7 +3,6 @@ package dev.rowan.server;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.RevisionLog;
@@ -13,8 +12,7 @@ import dev.rowan.quorum.forward.CommandRelay;
 import dev.rowan.raft.RaftException;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
-import dev.rowan.telemetry.metrics.CallTracers;
-import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.store.Store;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
@@ -59,8 +57,8 @@ final class TwoMembers implements AutoCloseable {
   private boolean settled() {
     return one.access.appends.get() >= 1
         && other.access.appends.get() >= 1
-        && one.instance.state.index().view().position() == told.position()
-        && other.instance.state.index().view().position() == told.position();
+        && one.instance.state().index().view().position() == told.position()
+        && other.instance.state().index().view().position() == told.position();
   }
 
   private ServerConfig config(String... more) throws UsageException {
@@ -98,7 +96,7 @@ final class TwoMembers implements AutoCloseable {
 
   final class Member implements Carrier {
     final ToldLog.Access access = told.new Access();
-    final Instance instance;
+    final Store instance;
     final CommandRelay relay;
 
     /** Calls that it made of the other. */
@@ -112,25 +110,10 @@ final class TwoMembers implements AutoCloseable {
     Member(String name) throws Exception {
       ServerConfig config = config("--name=" + name);
       requestTimeout = config.timing().requestTimeout();
-      instance =
-          new Instance(
-              LoadedLog.read(access.log(), null, config, List::of),
-              null,
-              config,
-              new Metrics("test"),
-              new Host(
-                  List::of,
-                  () -> Runnable::run,
-                  defect -> {
-                    throw new AssertionError(defect);
-                  }));
+      LocalStore opened = LocalStore.open(access.log(), config);
+      instance = opened.store();
+      local = opened.local();
       relay = new CommandRelay(id(), () -> ByteString.copyFromUtf8(name));
-      local =
-          LocalChannel.open(
-              new Services(instance, config).all(),
-              config.limits().messageBytesMax(),
-              CallTracers.none(),
-              new ForwardedCredentials());
       members.put(id(), this);
     }
 
@@ -140,11 +123,11 @@ final class TwoMembers implements AutoCloseable {
     }
 
     void serve(Carrier carrier) {
-      relay.serve(instance.sequencer, instance.identity, carrier, requestTimeout);
+      relay.serve(instance.sequencer(), instance.identity(), carrier, requestTimeout);
     }
 
     long id() {
-      return instance.identity.memberId();
+      return instance.identity().memberId();
     }
 
     Channel channel() {

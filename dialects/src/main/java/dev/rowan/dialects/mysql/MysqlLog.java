@@ -193,7 +193,7 @@ final class MysqlLog extends ServerLog {
   public long awaitAppend(Duration atMost) throws InterruptedException {
     boolean isClosed = closed.await(atMost.toNanos(), TimeUnit.NANOSECONDS);
     LOG.atTrace().addKeyValue("closed", isClosed).log("waited for appends");
-    return NOTHING_TOLD;
+    return NO_NOTIFICATION;
   }
 
   /** {@inheritDoc} InnoDB does so for values that don't fit into the row's page. */

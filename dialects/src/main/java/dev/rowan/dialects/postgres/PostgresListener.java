@@ -84,7 +84,7 @@ final class PostgresListener implements AutoCloseable {
       }
     }
     pause(atMost);
-    return RevisionLog.NOTHING_TOLD;
+    return RevisionLog.NO_NOTIFICATION;
   }
 
   private long heard(Connection listening, Duration atMost) throws SQLException {
@@ -97,17 +97,17 @@ final class PostgresListener implements AutoCloseable {
       PGNotification[] notifications = postgres.getNotifications(millis);
       check(listening, notifications.length > 0);
       long position = newest(notifications);
-      if (position != RevisionLog.NOTHING_TOLD) {
+      if (position != RevisionLog.NO_NOTIFICATION) {
         return position;
       }
       left = atMost.toNanos() - (System.nanoTime() - began);
     }
-    return RevisionLog.NOTHING_TOLD;
+    return RevisionLog.NO_NOTIFICATION;
   }
 
   private long newest(PGNotification[] notifications) {
     String own = Long.toString(sender) + SEPARATOR;
-    long newest = RevisionLog.NOTHING_TOLD;
+    long newest = RevisionLog.NO_NOTIFICATION;
     for (PGNotification notification : notifications) {
       String text = notification.getParameter();
       if (!text.startsWith(own)) {
@@ -117,13 +117,13 @@ final class PostgresListener implements AutoCloseable {
     return newest;
   }
 
-  /** Returns NOTHING_TOLD for a notification that isn't Rowan's: any client can send one. */
+  /** Returns NO_NOTIFICATION for a notification that isn't Rowan's: any client can send one. */
   private static long position(String text) {
     try {
       return Long.parseLong(text.substring(text.indexOf(SEPARATOR) + 1));
     } catch (NumberFormatException e) {
       LOG.debug("a notification that is not Rowan's", e);
-      return RevisionLog.NOTHING_TOLD;
+      return RevisionLog.NO_NOTIFICATION;
     }
   }
 

@@ -360,8 +360,9 @@ public abstract class ServerLog implements RevisionLog {
 
   /** Does nothing: the server writes its pages and frees the space of deleted rows by itself. */
   @Override
-  public final void idle() {
+  public final boolean idle() {
     connections.checkOpen();
+    return false;
   }
 
   @Override

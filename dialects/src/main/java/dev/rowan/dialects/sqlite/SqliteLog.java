@@ -312,9 +312,9 @@ public final class SqliteLog implements RevisionLog {
   }
 
   @Override
-  public void idle() throws LogException {
+  public boolean idle() throws LogException {
     checkOpen();
-    writes.idle();
+    return writes.idle();
   }
 
   @Override

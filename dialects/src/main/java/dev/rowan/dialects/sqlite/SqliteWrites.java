@@ -151,8 +151,11 @@ final class SqliteWrites implements AutoCloseable {
     }
   }
 
-  /** Empties the WAL and returns free pages, in steps of a few milliseconds. */
-  void idle() throws LogException {
+  /**
+   * Empties the WAL and returns free pages, in steps of a few milliseconds. Returns whether more is
+   * left.
+   */
+  boolean idle() throws LogException {
     if (dirty && !walStays()) {
       boolean more = step("checkpointing ", SqliteWriter::tidy);
       dirty = more;
@@ -161,6 +164,7 @@ final class SqliteWrites implements AutoCloseable {
         checkpointer.idle();
       }
     }
+    return dirty;
   }
 
   private boolean walStays() {

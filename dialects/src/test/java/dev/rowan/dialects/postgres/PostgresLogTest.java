@@ -86,12 +86,12 @@ final class PostgresLogTest extends ServerLogContract {
     Duration soon = Duration.ofMillis(100);
     Duration atLast = Duration.ofSeconds(20);
     try (RevisionLog other = open()) {
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NOTHING_TOLD);
-      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NOTHING_TOLD);
+      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
       log.append(batches.next(batches.put("a", "1")));
 
       assertThat(other.awaitAppend(atLast)).isEqualTo(batches.head().position());
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NOTHING_TOLD);
+      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
     }
   }
 
@@ -175,25 +175,25 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Test
   void whatAnybodyNotifiesIsNoPosition() throws Exception {
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NOTHING_TOLD);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
     Server.execute(database, "NOTIFY rowan, 'hello'");
-    assertThat(log.awaitAppend(Duration.ofMillis(300))).isEqualTo(RevisionLog.NOTHING_TOLD);
+    assertThat(log.awaitAppend(Duration.ofMillis(300))).isEqualTo(RevisionLog.NO_NOTIFICATION);
   }
 
   @Test
   void listensAgainAfterItsConnectionWasCut() throws Exception {
     Duration soon = Duration.ofMillis(100);
     try (RevisionLog other = open()) {
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NOTHING_TOLD);
-      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NOTHING_TOLD);
+      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
       Server.execute(
           "postgres",
           "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'LISTEN rowan'"
               + " AND datname = '"
               + database
               + "'");
-      long told = RevisionLog.NOTHING_TOLD;
-      for (int i = 0; told == RevisionLog.NOTHING_TOLD && i < 600; i++) {
+      long told = RevisionLog.NO_NOTIFICATION;
+      for (int i = 0; told == RevisionLog.NO_NOTIFICATION && i < 600; i++) {
         log.append(batches.next(batches.put("a", "1")));
         told = other.awaitAppend(soon);
       }

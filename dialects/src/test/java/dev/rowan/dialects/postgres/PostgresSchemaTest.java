@@ -41,8 +41,8 @@ final class PostgresSchemaTest {
         RevisionLog other = open("Two");
         RevisionLog another = open("two")) {
       assertThat(one.head().clusterId()).isNotEqualTo(other.head().clusterId());
-      assertThat(other.awaitAppend(SOON)).isEqualTo(RevisionLog.NOTHING_TOLD);
-      assertThat(another.awaitAppend(SOON)).isEqualTo(RevisionLog.NOTHING_TOLD);
+      assertThat(other.awaitAppend(SOON)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+      assertThat(another.awaitAppend(SOON)).isEqualTo(RevisionLog.NO_NOTIFICATION);
       Batches ones = new Batches(one.head());
       Batches others = new Batches(other.head());
 

@@ -73,7 +73,7 @@ final class PostgresStandbyTest {
   @Test
   void appendsDoNotWaitForNotificationsInOtherDatabases() throws Exception {
     // An instance notifies others only if it could listen itself.
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NOTHING_TOLD);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
 
     log.append(batches.next(batches.put("a", "1")));
 

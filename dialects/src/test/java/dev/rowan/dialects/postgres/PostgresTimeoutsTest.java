@@ -124,10 +124,10 @@ final class PostgresTimeoutsTest {
   @Test
   void instanceListensLongerThanSessionsMayBeIdle() throws Exception {
     Batches batches = new Batches(log.head());
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NOTHING_TOLD);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
     limit("idle_session_timeout");
     try (RevisionLog other = Server.open(database)) {
-      assertThat(other.awaitAppend(Duration.ofSeconds(1))).isEqualTo(RevisionLog.NOTHING_TOLD);
+      assertThat(other.awaitAppend(Duration.ofSeconds(1))).isEqualTo(RevisionLog.NO_NOTIFICATION);
 
       log.append(batches.next(batches.put("a", "1")));
 

@@ -126,14 +126,6 @@ public final class Authenticator {
     return new Caller.Named(user, state.revision(), new Caller.Proof.Token(digest));
   }
 
-  /** Removes expired simple tokens. Runs on the timer thread. */
-  public void endTokens() {
-    if (!store.tokens().ended().isEmpty()) {
-      // If this fails, the next period tries again.
-      var _ = sequencer.submit(new Command.Auth<>(new AuthCommand.EndTokens()));
-    }
-  }
-
   /** Permits reading a range, or throws the refusal. */
   public ReadPermit permitRead(Credentials credentials, ByteString key, ByteString rangeEnd) {
     AuthState state = store.current();

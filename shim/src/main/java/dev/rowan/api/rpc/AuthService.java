@@ -41,6 +41,7 @@ import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import dev.rowan.proto.etcdserverpb.AuthenticateRequest;
 import dev.rowan.proto.etcdserverpb.AuthenticateResponse;
+import dev.rowan.store.Store;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.auth.AuthCommand;
 import dev.rowan.store.auth.AuthState;
@@ -77,23 +78,20 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
    * Makes the service.
    *
    * @param jwt signs tokens; null where tokens are simple
-   * @param hashing runs what takes bcrypt's time
    */
   public AuthService(
+      Store store,
       Authenticator authenticator,
       @Nullable JwtKey jwt,
       Passwords passwords,
-      RequestChecks checks,
-      Sequencer sequencer,
-      ReadGate gate,
-      Executor hashing) {
+      RequestChecks checks) {
     this.authenticator = authenticator;
     this.jwt = jwt;
     this.passwords = passwords;
     this.checks = checks;
-    this.sequencer = sequencer;
-    this.gate = gate;
-    this.hashing = hashing;
+    this.sequencer = store.sequencer();
+    this.gate = store.gate();
+    this.hashing = store.threads().hashing;
   }
 
   private <R> void submit(AuthCommand.OfClient<R> command, StreamObserver<R> reply) {

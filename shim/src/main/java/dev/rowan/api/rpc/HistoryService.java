@@ -19,6 +19,7 @@ import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.store.Store;
 import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.history.PastStore;
 import dev.rowan.store.index.KeyIndex;
@@ -47,21 +48,14 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private final PastStore past;
   private final Resources resources;
 
-  public HistoryService(
-      Identity identity,
-      Authenticator authenticator,
-      KeyIndex index,
-      ReadGate gate,
-      Readers readers,
-      PastStore past,
-      Resources resources) {
-    this.identity = identity;
+  public HistoryService(Store store, Authenticator authenticator) {
+    this.identity = store.identity();
     this.authenticator = authenticator;
-    this.index = index;
-    this.gate = gate;
-    this.readers = readers;
-    this.past = past;
-    this.resources = resources;
+    this.index = store.index();
+    this.gate = store.gate();
+    this.readers = Readers.of(store, store.threads().history);
+    this.past = store.history();
+    this.resources = store.resources();
   }
 
   @Override

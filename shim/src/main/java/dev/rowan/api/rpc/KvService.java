@@ -16,6 +16,7 @@ import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.store.Store;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.auth.Caller;
 import dev.rowan.store.commit.Sequencer;
@@ -34,18 +35,20 @@ public final class KvService extends KVGrpc.KVImplBase {
   private final Pruner pruner;
 
   public KvService(
-      RequestChecks checks,
-      Authenticator authenticator,
-      Quota quota,
-      Sequencer sequencer,
-      KvReads reads,
-      Pruner pruner) {
+      Store store, Authenticator authenticator, RequestChecks checks, Readers readers) {
     this.checks = checks;
     this.authenticator = authenticator;
-    this.quota = quota;
-    this.sequencer = sequencer;
-    this.reads = reads;
-    this.pruner = pruner;
+    this.quota = store.maintenance().quota();
+    this.sequencer = store.sequencer();
+    this.pruner = store.pruner();
+    this.reads =
+        new KvReads(
+            store.identity(),
+            authenticator,
+            store.index(),
+            store.state().values(),
+            store.gate(),
+            readers);
   }
 
   @Override

@@ -15,6 +15,7 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.store.Store;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.auth.Caller;
 import dev.rowan.store.commit.Sequencer;
@@ -35,11 +36,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
    *
    * @param ttlSecondsMin a shorter time to live is raised to this (L-1)
    */
-  public LeaseService(
-      Authenticator authenticator, Sequencer sequencer, Quota quota, long ttlSecondsMin) {
+  public LeaseService(Store store, Authenticator authenticator, long ttlSecondsMin) {
     this.authenticator = authenticator;
-    this.sequencer = sequencer;
-    this.quota = quota;
+    this.sequencer = store.sequencer();
+    this.quota = store.maintenance().quota();
     this.ttlSecondsMin = ttlSecondsMin;
   }
 

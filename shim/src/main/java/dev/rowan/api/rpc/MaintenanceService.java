@@ -5,7 +5,6 @@ import dev.rowan.api.access.Credentials;
 import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -28,64 +27,35 @@ import dev.rowan.proto.etcdserverpb.SnapshotRequest;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
-import dev.rowan.store.alarm.AlarmStore;
+import dev.rowan.store.Store;
 import dev.rowan.store.alarm.Alarms;
-import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.alarm.DowngradeVersion;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.commit.Sequencer;
-import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.maintenance.Defragmenter;
-import dev.rowan.store.maintenance.HashCalls;
-import dev.rowan.store.maintenance.Quota;
-import dev.rowan.store.maintenance.StoreSize;
 import io.grpc.stub.StreamObserver;
 
 /** The Maintenance service. Alarms and downgrades are commands, so they are ordered with writes. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+  private final Store store;
   private final Authenticator authenticator;
-  private final Sequencer sequencer;
-  private final StatusSources sources;
-  private final HashCalls hashes;
-  private final Defragmenter defragmenter;
   private final Snapshots snapshots;
 
-  /** Where Status reads its answer. This doesn't query the database. */
-  public record StatusSources(
-      Identity identity,
-      KeyIndex index,
-      StoreSize size,
-      Quota quota,
-      AlarmStore alarms,
-      DowngradeJob downgrade,
-      Leadership leadership) {}
-
-  public MaintenanceService(
-      Authenticator authenticator,
-      Sequencer sequencer,
-      StatusSources sources,
-      HashCalls hashes,
-      Defragmenter defragmenter,
-      Snapshots snapshots) {
+  public MaintenanceService(Store store, Authenticator authenticator, Snapshots snapshots) {
+    this.store = store;
     this.authenticator = authenticator;
-    this.sequencer = sequencer;
-    this.sources = sources;
-    this.hashes = hashes;
-    this.defragmenter = defragmenter;
     this.snapshots = snapshots;
   }
 
   /** M-1. */
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
-    RevisionLog.LogSize size = sources.size.measured();
-    KeyIndexView view = sources.index.view();
-    Leadership.Place place = sources.leadership.place();
+    RevisionLog.LogSize size = store.maintenance().size().measured();
+    KeyIndexView view = store.index().view();
+    Leadership.Place place = store.leadership().place();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
-            .setHeader(sources.identity.header(view.revision()))
+            .setHeader(store.identity().header(view.revision()))
             .setVersion(Version.ETCD)
             .setDbSize(size.bytes())
             .setDbSizeInUse(size.bytesInUse())
@@ -95,17 +65,22 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             .setRaftTerm(place.term())
             .setIsLearner(place.learner())
             .setStorageVersion(Version.ETCD_STORAGE)
-            .setDbSizeQuota(sources.quota.bytes())
+            .setDbSizeQuota(store.maintenance().quota().bytes())
             .setDowngradeInfo(downgradeInfo());
     if (!place.leaderKnown()) {
       response.addErrors(EtcdError.NO_LEADER.text());
     }
-    sources.alarms.committed().all().forEach(alarm -> response.addErrors(Alarms.text(alarm)));
+    store
+        .state()
+        .alarms()
+        .committed()
+        .all()
+        .forEach(alarm -> response.addErrors(Alarms.text(alarm)));
     answer(reply, response.build());
   }
 
   private DowngradeInfo downgradeInfo() {
-    String target = sources.downgrade.committedTarget();
+    String target = store.state().downgrade().committedTarget();
     return target == null
         ? DowngradeInfo.getDefaultInstance()
         : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
@@ -123,25 +98,25 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> reply) {
-    defragmenter.defragment(reply);
+    store.maintenance().defragmenter().defragment(reply);
   }
 
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> reply) {
-    hashes.hash(reply);
+    store.maintenance().hashes().hash(reply);
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> reply) {
-    hashes.hashKv(request, reply);
+    store.maintenance().hashes().hashKv(request, reply);
   }
 
   /** M-7. The answer has no header. */
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> reply) {
     var _ =
-        sources
-            .leadership
+        store
+            .leadership()
             .moveTo(request.getTargetID())
             .whenComplete((moved, refusal) -> {
               if (refusal == null) {
@@ -171,7 +146,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private <R> void submit(Command<R> command, StreamObserver<R> reply) {
     try {
-      sequencer.submit(command, authenticator.caller(Credentials.current()), reply);
+      store.submit(command, authenticator.caller(Credentials.current()), reply);
     } catch (EtcdException refusal) {
       reply.onError(refusal);
     }

@@ -10,7 +10,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.apply.AnswerRows;
+import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.Selection;
 import dev.rowan.store.index.KeyIndexView;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -31,7 +31,7 @@ final class RangeStream {
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-  private final KvReads store;
+  private final KvReads reads;
   private final RangeRequest request;
   private final int chunkBytesWanted;
   private final ServerCallStreamObserver<RangeStreamResponse> call;
@@ -47,11 +47,11 @@ final class RangeStream {
   private boolean done;
 
   RangeStream(
-      KvReads store,
+      KvReads reads,
       RangeRequest request,
       int chunkBytesWanted,
       ServerCallStreamObserver<RangeStreamResponse> call) {
-    this.store = store;
+    this.reads = reads;
     this.request = request;
     this.chunkBytesWanted = chunkBytesWanted;
     this.call = call;
@@ -63,7 +63,7 @@ final class RangeStream {
   void start(ReadPermit permit) {
     synchronized (this) {
       this.permit = permit;
-      headerRevision = store.index().view().revision();
+      headerRevision = reads.index().view().revision();
       revision = request.getRevision() > 0 ? request.getRevision() : headerRevision;
     }
     resume();
@@ -78,7 +78,7 @@ final class RangeStream {
       running = true;
     }
     try {
-      store.readers().runPiece(_ -> sendWhileReady(), new FailureOnly());
+      reads.readers().runPiece(_ -> sendWhileReady(), new FailureOnly());
     } catch (EtcdException refusal) {
       end();
       call.onError(refusal);
@@ -120,11 +120,11 @@ final class RangeStream {
   }
 
   private void sendChunk() throws LogException {
-    KeyIndexView now = store.index().view();
+    KeyIndexView now = reads.index().view();
     Selection selection = Selection.of(chunkRequest(), now, now.revision(), now.compactRevision());
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
-    long bytesMax = rows.length > 1 ? AnswerRows.PIECE_BYTES : Long.MAX_VALUE;
-    if (!store.values().read(selection.ids(), rows, bytesMax)) {
+    long bytesMax = rows.length > 1 ? ResponseRows.PIECE_BYTES : Long.MAX_VALUE;
+    if (!reads.values().read(selection.ids(), rows, bytesMax)) {
       // Large values follow small ones. The next attempt takes fewer.
       chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
       return;
@@ -138,7 +138,7 @@ final class RangeStream {
     RangeResponse.Builder message = RangeResponse.newBuilder().addAllKvs(chunk.getKvsList());
     if (last) {
       message
-          .setHeader(store.identity().header(headerRevision))
+          .setHeader(reads.identity().header(headerRevision))
           .setCount(total)
           .setMore(!request.getCountOnly() && chunk.getMore());
     }

@@ -3,6 +3,9 @@ package dev.rowan.api.rpc;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.TimedCall;
+import dev.rowan.store.host.Deadlines;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -36,6 +39,13 @@ public final class Readers {
     this.timeoutNanos = requestTimeout.toNanos();
   }
 
+  /** Runs reads on threads of a store, which rejects those that are late. */
+  public static Readers of(Store store, Executor executor) {
+    Readers readers = new Readers(executor, store.config().requestTimeout());
+    store.deadlines().add(readers::refuseLate);
+    return readers;
+  }
+
   /** A read, which answers the call. */
   public interface Task<R> {
     void run(Reply<R> reply) throws LogException;
@@ -64,9 +74,9 @@ public final class Readers {
     }
   }
 
-  /** Refuses expired reads. The timer calls it. */
-  public void refuseLate(long nowNanos) {
-    waiting.forEach(reply -> reply.failIfLate(nowNanos));
+  /** Refuses expired reads, as {@link Deadlines.Calls}. */
+  public long refuseLate(long nowNanos) {
+    return TimedCall.failLate(waiting, nowNanos);
   }
 
   /**

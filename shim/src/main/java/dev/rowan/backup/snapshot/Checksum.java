@@ -25,7 +25,7 @@ final class Checksum {
    * @param skip accepts a missing or wrong checksum
    * @return the file's size without the checksum
    */
-  static long check(Path path, boolean skip) throws IOException, SnapshotException {
+  static long check(Path path, boolean skip) throws IOException, CommandException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
       return check(file, path.toString(), skip);
     }
@@ -33,12 +33,12 @@ final class Checksum {
 
   /** Checks an open file, from its beginning. */
   static long check(FileChannel file, String name, boolean skip)
-      throws IOException, SnapshotException {
+      throws IOException, CommandException {
     long size = file.size();
     boolean present = size % SECTOR_BYTES == BYTES;
     long content = present ? size - BYTES : size;
     if (!skip && !present) {
-      throw new SnapshotException(
+      throw new CommandException(
           name
               + " does not end with a checksum: it was cut off, or copied from a data directory;"
               + " --skip-hash-check restores a copy");
@@ -79,7 +79,7 @@ final class Checksum {
   }
 
   private static void verify(FileChannel file, long content, String name)
-      throws IOException, SnapshotException {
+      throws IOException, CommandException {
     byte[] actual = digest(file, content);
     ByteBuffer expected = ByteBuffer.allocate(BYTES);
     while (expected.hasRemaining() && file.read(expected) >= 0) {
@@ -87,7 +87,7 @@ final class Checksum {
     }
     if (!MessageDigest.isEqual(expected.array(), actual)) {
       HexFormat hex = HexFormat.of();
-      throw new SnapshotException(
+      throw new CommandException(
           name
               + " is damaged: its SHA-256 is "
               + hex.formatHex(actual)

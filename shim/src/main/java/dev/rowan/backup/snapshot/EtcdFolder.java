@@ -36,29 +36,29 @@ public final class EtcdFolder {
    * The file with the whole store.
    *
    * @param walDir the log; null if it is in the folder
-   * @throws SnapshotException if etcd uses it, or if it lacks changes
+   * @throws CommandException if etcd uses it, or if it lacks changes
    */
-  static Path store(Path folder, @Nullable Path walDir) throws IOException, SnapshotException {
+  static Path store(Path folder, @Nullable Path walDir) throws IOException, CommandException {
     Path store = folder.resolve(STORE);
     if (!isAt(folder)) {
-      throw new SnapshotException(
+      throw new CommandException(
           folder + " is not the data directory of an etcd: it has no " + STORE);
     }
     if (isLocked(store)) {
-      throw new SnapshotException(
+      throw new CommandException(
           folder
               + " is in use: stop the etcd, or import from its URL, such as --from"
               + " http://127.0.0.1:2379");
     }
     Path log = walDir == null ? folder.resolve(LOG) : walDir;
     if (!EtcdLog.isAt(log)) {
-      throw new SnapshotException(
+      throw new CommandException(
           log
               + " has no log of an etcd, without which the last changes may be missing: add the"
               + " directory that the etcd had in --wal-dir, as in --wal-dir DIR");
     }
     if (EtcdLog.lastChange(log) > applied(store)) {
-      throw new SnapshotException(
+      throw new CommandException(
           folder
               + " lacks the last changes, which etcd had no time to write: start that etcd once"
               + " more, stop it with SIGTERM, and try again");

@@ -43,11 +43,11 @@ public final class Export {
    * @param file must not exist yet
    * @param at exports the store as it was then, without earlier revisions; null for all of them
    * @return the file's size in bytes
-   * @throws SnapshotException if there is no store, the file exists, or anything fails; no file is
+   * @throws CommandException if there is no store, the file exists, or anything fails; no file is
    *     left then
    */
   public static long write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder == null || Files.exists(file)) {
       throw alreadyThere(file, null);
@@ -72,18 +72,18 @@ public final class Export {
     } catch (FileAlreadyExistsException e) {
       throw alreadyThere(file, e);
     } catch (LogException e) {
-      throw new SnapshotException(String.valueOf(e.getMessage()), e);
+      throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
-      throw new SnapshotException(PastRefusal.textOf(e), e);
+      throw new CommandException(PastRefusal.textOf(e), e);
     } catch (IOException e) {
-      throw new SnapshotException("writing " + file + ": " + e, e);
+      throw new CommandException("writing " + file + ": " + e, e);
     } catch (UncheckedIOException e) {
-      throw new SnapshotException("writing " + file + ": " + e.getCause(), e);
+      throw new CommandException("writing " + file + ": " + e.getCause(), e);
     }
   }
 
-  private static SnapshotException alreadyThere(Path file, @Nullable Exception why) {
-    return new SnapshotException(file + " is there already: name a new file", why);
+  private static CommandException alreadyThere(Path file, @Nullable Exception why) {
+    return new CommandException(file + " is there already: name a new file", why);
   }
 
   /** Reports the progress of a scan. */
@@ -108,7 +108,7 @@ public final class Export {
 
   /** Copies the temporary file to the folder, checks the copy, and then gives it its name. */
   private static long copyTo(FileChannel spooled, Path folder, Path file)
-      throws IOException, SnapshotException {
+      throws IOException, CommandException {
     Path part = Files.createTempFile(folder, "rowan-export-", ".part");
     try {
       try (FileChannel out =

@@ -29,11 +29,11 @@ public final class Restore {
    * Restores a snapshot.
    *
    * @param progress is notified in bytes of the file
-   * @throws SnapshotException if the file is damaged or the store is not empty. Nothing was
-   *     restored then, unless the message says otherwise
+   * @throws CommandException if the file is damaged or the store is not empty. Nothing was restored
+   *     then, unless the message says otherwise
    */
   public static RestoreReport restore(RestoreSource from, Endpoint target, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     return restore(from, progress, target.toString(), _ -> RestoreTarget.open(target));
   }
 
@@ -41,10 +41,10 @@ public final class Restore {
    * Restores one member of a new quorum. Every member is restored from the same file, on its own
    * machine.
    *
-   * @throws SnapshotException as for an endpoint
+   * @throws CommandException as for an endpoint
    */
   public static RestoreReport restore(RestoreSource from, SeededMember target, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     Path file = from.path();
     String name = target.file().toString();
     return restore(
@@ -53,7 +53,7 @@ public final class Restore {
         name,
         bytes -> {
           if (Files.exists(target.folder())) {
-            throw new SnapshotException(
+            throw new CommandException(
                 target.folder()
                     + " is of a member that has run or was restored: delete its data directory, or name"
                     + " another."
@@ -73,12 +73,12 @@ public final class Restore {
 
   /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
   private interface Opening {
-    RestoreTarget open(long bytes) throws IOException, LogException, SnapshotException;
+    RestoreTarget open(long bytes) throws IOException, LogException, CommandException;
   }
 
   private static RestoreReport restore(
       RestoreSource from, Progress progress, String target, Opening opening)
-      throws SnapshotException {
+      throws CommandException {
     try {
       boolean folder = Files.isDirectory(from.path());
       Path file = folder ? EtcdFolder.store(from.path(), from.walDir()) : from.path();
@@ -92,16 +92,16 @@ public final class Restore {
         return restore(source, target, opening);
       }
     } catch (NoSuchFileException e) {
-      throw new SnapshotException("there is no file " + e.getFile(), e);
+      throw new CommandException("there is no file " + e.getFile(), e);
     } catch (IOException e) {
       throw unreadable(from.path().toString(), e);
     }
   }
 
   /** An etcd in another container may use the file, which its lock doesn't show here. */
-  private static void checkSame(Path file, FileTime written) throws IOException, SnapshotException {
+  private static void checkSame(Path file, FileTime written) throws IOException, CommandException {
     if (!Files.getLastModifiedTime(file).equals(written)) {
-      throw new SnapshotException(
+      throw new CommandException(
           file + " was changed while it was read: stop the etcd that uses it");
     }
   }
@@ -110,10 +110,10 @@ public final class Restore {
    * Restores an open file that ends with its SHA-256. The report has the hash of the store's keys.
    *
    * @param name the file's, for messages
-   * @throws SnapshotException as for a file with a name
+   * @throws CommandException as for a file with a name
    */
   public static RestoreReport restoreHashed(
-      FileChannel file, String name, Endpoint target, Progress progress) throws SnapshotException {
+      FileChannel file, String name, Endpoint target, Progress progress) throws CommandException {
     try {
       long bytes = Checksum.check(file, name, false);
       Source source = Source.of(BoltReader.of(file, bytes), bytes, progress);
@@ -123,15 +123,15 @@ public final class Restore {
     }
   }
 
-  private static SnapshotException unreadable(String file, IOException e) {
+  private static CommandException unreadable(String file, IOException e) {
     return e instanceof DamagedException
-        ? new SnapshotException(file + " cannot be restored: " + e.getMessage(), e)
-        : new SnapshotException("reading " + file + ": " + e, e);
+        ? new CommandException(file + " cannot be restored: " + e.getMessage(), e)
+        : new CommandException("reading " + file + ": " + e, e);
   }
 
   /** Runs before what was read is committed. */
   private interface LastCheck {
-    void run() throws IOException, SnapshotException;
+    void run() throws IOException, CommandException;
   }
 
   /** A snapshot that is being read, and its progress. */
@@ -156,7 +156,7 @@ public final class Restore {
     }
 
     static Source of(BoltReader file, long bytes, Progress progress)
-        throws IOException, SnapshotException {
+        throws IOException, CommandException {
       return new Source(file, SnapshotHeader.read(file), bytes, progress);
     }
 
@@ -173,16 +173,16 @@ public final class Restore {
   }
 
   private static RestoreReport restore(Source source, String name, Opening opening)
-      throws IOException, SnapshotException {
+      throws IOException, CommandException {
     try (RestoreTarget target = opening.open(source.bytes)) {
       return fill(target, source);
     } catch (LogException e) {
-      throw new SnapshotException(explain(e, name), e);
+      throw new CommandException(explain(e, name), e);
     }
   }
 
   private static RestoreReport fill(RestoreTarget target, Source source)
-      throws IOException, SnapshotException, LogException {
+      throws IOException, CommandException, LogException {
     long compactRevision = source.header.compactRevision();
     RestoredHistory history = new RestoredHistory(compactRevision, target);
     source.forEach(EtcdBuckets.KEY, history);
@@ -191,7 +191,7 @@ public final class Restore {
     }
     source.lastCheck.run();
     if (source.bumpRevision > RowId.REVISION_MAX - history.revision()) {
-      throw new SnapshotException(
+      throw new CommandException(
           "--bump-revision is too large: revisions go up to " + RowId.REVISION_MAX);
     }
     long revision = history.revision() + source.bumpRevision;

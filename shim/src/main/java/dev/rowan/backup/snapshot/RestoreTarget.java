@@ -105,11 +105,11 @@ public final class RestoreTarget implements AutoCloseable {
    *
    * @param compactRevision -1 if the history was never compacted
    * @throws LogException if nothing was written, or the outcome is unknown
-   * @throws SnapshotException if everything was written, but the store can't be read or holds
+   * @throws CommandException if everything was written, but the store can't be read or holds
    *     something else; the message says so
    */
   public RestoreReport finish(long revision, long compactRevision)
-      throws LogException, SnapshotException {
+      throws LogException, CommandException {
     batching.flush();
     Head head = filling.finish(revision, compactRevision, Math.max(0, compactRevision));
     KvHash hash = log == null ? null : compare(log, head);
@@ -117,7 +117,7 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /** Compares, and returns the hash of the keys if it is wanted: both by one scan. */
-  private @Nullable KvHash compare(RevisionLog written, Head head) throws SnapshotException {
+  private @Nullable KvHash compare(RevisionLog written, Head head) throws CommandException {
     ContentChecksum found = new ContentChecksum();
     if (index == null) {
       scan(written, found);
@@ -131,11 +131,11 @@ public final class RestoreTarget implements AutoCloseable {
     return hashing.hash().orElseThrow();
   }
 
-  private void scan(RevisionLog written, RevisionLog.ScanVisitor visitor) throws SnapshotException {
+  private void scan(RevisionLog written, RevisionLog.ScanVisitor visitor) throws CommandException {
     try {
       written.scan(Long.MAX_VALUE, visitor);
     } catch (LogException e) {
-      throw new SnapshotException(
+      throw new CommandException(
           "everything was written into "
               + name
               + ", but could not be read again to compare it: "
@@ -145,9 +145,9 @@ public final class RestoreTarget implements AutoCloseable {
     }
   }
 
-  private void check(boolean same, ContentChecksum found) throws SnapshotException {
+  private void check(boolean same, ContentChecksum found) throws CommandException {
     if (!same) {
-      throw new SnapshotException(
+      throw new CommandException(
           name
               + " does not hold what was written into it: "
               + found

@@ -19,23 +19,23 @@ record SnapshotHeader(long compactRevision) {
   /**
    * Reads the settings, and checks that the file can be restored.
    *
-   * @throws SnapshotException if the file is of another program or of a newer etcd
+   * @throws CommandException if the file is of another program or of a newer etcd
    */
-  static SnapshotHeader read(BoltReader file) throws IOException, SnapshotException {
+  static SnapshotHeader read(BoltReader file) throws IOException, CommandException {
     if (!file.has(EtcdBuckets.KEY) || !file.has(EtcdBuckets.META)) {
-      throw new SnapshotException("it is not a store of etcd's: it has no bucket key, or no meta");
+      throw new CommandException("it is not a store of etcd's: it has no bucket key, or no meta");
     }
     Reading reading = new Reading();
     file.forEach(EtcdBuckets.META, reading);
     return new SnapshotHeader(reading.compactRevision);
   }
 
-  private static final class Reading implements BoltReader.Visitor<SnapshotException> {
+  private static final class Reading implements BoltReader.Visitor<CommandException> {
     private long compactRevision = -1;
 
     /** A scheduled compaction counts too, even if it hasn't deleted everything yet. */
     @Override
-    public void entry(ByteString key, ByteString value) throws DamagedException, SnapshotException {
+    public void entry(ByteString key, ByteString value) throws DamagedException, CommandException {
       if (key.equals(EtcdBuckets.FINISHED_COMPACT) || key.equals(EtcdBuckets.SCHEDULED_COMPACT)) {
         compactRevision = Math.max(compactRevision, RevisionKey.parse(value).revision());
       } else if (key.equals(EtcdBuckets.STORAGE_VERSION)) {
@@ -43,11 +43,11 @@ record SnapshotHeader(long compactRevision) {
       }
     }
 
-    private static void checkVersion(String version) throws SnapshotException {
+    private static void checkVersion(String version) throws CommandException {
       Matcher theirs = VERSION.matcher(version);
       Matcher ours = VERSION.matcher(Version.ETCD_STORAGE);
       if (!theirs.matches() || !ours.matches() || minor(theirs) > minor(ours)) {
-        throw new SnapshotException(
+        throw new CommandException(
             "it has storage version "
                 + version
                 + ", which may hold what this Rowan doesn't know; versions up to "

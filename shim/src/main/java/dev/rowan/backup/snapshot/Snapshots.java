@@ -3,14 +3,11 @@ package dev.rowan.backup.snapshot;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
+import dev.rowan.store.Store;
 import dev.rowan.store.compaction.Pruner;
-import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.maintenance.StoreSize;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -20,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
@@ -38,11 +36,10 @@ public final class Snapshots {
   /** Bytes of the file in one message. etcd's. */
   private static final int BLOB_BYTES = 32 << 10;
 
-  private final RevisionLog revisionLog;
-  private final KeyIndex index;
-  private final Pruner pruner;
-  private final Identity identity;
-  private final StoreSize size;
+  /** Longest time for which writing a snapshot delays pruning. */
+  private static final Duration HOLD_MAX = Duration.ofHours(1);
+
+  private final Store store;
   private final Path folder;
   private final ExecutorService threads;
 
@@ -50,23 +47,11 @@ public final class Snapshots {
    * Creates the sender.
    *
    * @param folder for the temporary files, each as large as the store
-   * @param threads one for each concurrent snapshot; rejects further ones
    */
-  public Snapshots(
-      RevisionLog revisionLog,
-      KeyIndex index,
-      Pruner pruner,
-      Identity identity,
-      StoreSize size,
-      Path folder,
-      ExecutorService threads) {
-    this.revisionLog = revisionLog;
-    this.index = index;
-    this.pruner = pruner;
-    this.identity = identity;
-    this.size = size;
+  public Snapshots(Store store, Path folder) {
+    this.store = store;
     this.folder = folder;
-    this.threads = threads;
+    this.threads = store.threads().snapshots;
   }
 
   /** M-6. */
@@ -81,7 +66,7 @@ public final class Snapshots {
   }
 
   private void serve(SnapshotCall call) {
-    try (TempFile temp = TempFile.open(folder, size.bytesInUse())) {
+    try (TempFile temp = TempFile.open(folder, store.maintenance().size().bytesInUse())) {
       write(temp);
       stream(call, temp.channel());
     } catch (InterruptedException e) {
@@ -105,9 +90,12 @@ public final class Snapshots {
   }
 
   private void write(TempFile temp) throws LogException, IOException {
-    try (var _ = pruner.hold()) {
-      SnapshotFile snapshot = new SnapshotFile(temp, index.view(), identity);
-      revisionLog.scanUnpruned(snapshot);
+    try (Pruner.Hold hold = store.pruner().hold("snapshot", HOLD_MAX)) {
+      SnapshotFile snapshot = new SnapshotFile(temp, store.index().view(), store.identity());
+      store.log().scanUnpruned(snapshot);
+      if (!hold.isHeld()) {
+        throw new LogException.Unavailable("reading the store took more than an hour", null);
+      }
       snapshot.finish();
     } catch (UncheckedIOException e) {
       throw e.getCause();

@@ -1,11 +1,11 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.SnapshotBucket;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -30,11 +30,11 @@ public final class Copy {
    * Copies a store.
    *
    * @param at copies it as it was then, without earlier revisions; null for all of them
-   * @throws SnapshotException if the source doesn't exist, the target isn't empty, or anything
+   * @throws CommandException if the source doesn't exist, the target isn't empty, or anything
    *     fails. The target stays empty then, unless the message says otherwise
    */
   public static RestoreReport copy(
-      Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws SnapshotException {
+      Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws CommandException {
     try (StoppedStore store =
             at == null ? StoppedStore.open(from, from.spoolFolder()) : StoppedStore.openPast(from);
         RestoreTarget target = RestoreTarget.open(to)) {
@@ -51,11 +51,11 @@ public final class Copy {
       }
       return target.finish(head.revision(), head.compactRevision());
     } catch (Unwritten e) {
-      throw new SnapshotException(Restore.explain(e.why, to.toString()), e.why);
+      throw new CommandException(Restore.explain(e.why, to.toString()), e.why);
     } catch (LogException e) {
-      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+      throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (StatusRuntimeException e) {
-      throw new SnapshotException(PastRefusal.textOf(e), e);
+      throw new CommandException(PastRefusal.textOf(e), e);
     }
   }
 

@@ -1,10 +1,10 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -30,11 +30,11 @@ public final class KineImport {
    * Imports kine's keys.
    *
    * @param from the database with kine's table
-   * @throws SnapshotException if there is no table, the target isn't empty, or anything fails. The
+   * @throws CommandException if there is no table, the target isn't empty, or anything fails. The
    *     target stays empty then, unless the message says otherwise
    */
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     return read(from, to, progress, (table, openedNanos) -> {});
   }
 
@@ -44,7 +44,7 @@ public final class KineImport {
    * @param quiet for how long nothing may be written
    */
   static RestoreReport readIdle(Endpoint from, Endpoint to, Duration quiet)
-      throws SnapshotException {
+      throws CommandException {
     return read(
         from,
         to,
@@ -52,18 +52,18 @@ public final class KineImport {
         (table, openedNanos) -> {
           pause(quiet.minusNanos(System.nanoTime() - openedNanos));
           if (from.kineRevision() != table.revision()) {
-            throw new SnapshotException(
+            throw new CommandException(
                 "a kine still writes to " + from + ": stop it, and start Rowan again");
           }
         });
   }
 
-  private static void pause(Duration time) throws SnapshotException {
+  private static void pause(Duration time) throws CommandException {
     try {
       Thread.sleep(time);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new SnapshotException("interrupted", e);
+      throw new CommandException("interrupted", e);
     }
   }
 
@@ -74,24 +74,24 @@ public final class KineImport {
      *
      * @param openedNanos when the table was read first, in {@link System#nanoTime}
      */
-    void check(KineTable table, long openedNanos) throws LogException, SnapshotException;
+    void check(KineTable table, long openedNanos) throws LogException, CommandException;
   }
 
   private static RestoreReport read(
-      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck) throws SnapshotException {
+      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck) throws CommandException {
     try (KineTable table = from.openKine()) {
       if (table.revision() < 1) {
-        throw new SnapshotException("kine's table in " + from + " is empty");
+        throw new CommandException("kine's table in " + from + " is empty");
       }
       return write(from, table, to, progress, lastCheck);
     } catch (LogException e) {
-      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+      throw new CommandException(Restore.explain(e, to.toString()), e);
     }
   }
 
   private static RestoreReport write(
       Endpoint from, KineTable table, Endpoint to, Progress progress, LastCheck lastCheck)
-      throws LogException, SnapshotException {
+      throws LogException, CommandException {
     long opened = System.nanoTime();
     try (RestoreTarget target = RestoreTarget.open(to)) {
       Set<Long> leases = new TreeSet<>();

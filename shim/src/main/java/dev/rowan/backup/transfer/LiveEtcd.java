@@ -1,6 +1,6 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.net.grpc.HostChannels;
@@ -65,7 +65,7 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Connects, and logs in if there is a user. */
-  public static LiveEtcd connect(LiveSource source) throws SnapshotException {
+  public static LiveEtcd connect(LiveSource source) throws CommandException {
     ManagedChannel connection =
         HostChannels.to(new HostPort(source.host(), source.port()), credentials(source))
             .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -79,7 +79,7 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  private static ChannelCredentials credentials(LiveSource source) throws SnapshotException {
+  private static ChannelCredentials credentials(LiveSource source) throws CommandException {
     if (source.endpoint().getScheme().equals("http")) {
       return InsecureChannelCredentials.create();
     }
@@ -92,7 +92,7 @@ public final class LiveEtcd implements AutoCloseable {
       }
       return tls.build();
     } catch (IOException | GeneralSecurityException e) {
-      throw new SnapshotException(
+      throw new CommandException(
           "reading the certificates for " + source + ": " + e.getMessage(), e);
     }
   }
@@ -192,16 +192,16 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Describes a failure for the user. */
-  public SnapshotException failed(String doing, Exception e) {
+  public CommandException failed(String doing, Exception e) {
     return failed(source, doing, e);
   }
 
-  private static SnapshotException failed(LiveSource source, String doing, Exception e) {
+  private static CommandException failed(LiveSource source, String doing, Exception e) {
     Status status = Status.fromThrowable(e);
     String why =
         status.getDescription() == null ? status.getCode().name() : status.getDescription();
     Throwable cause = status.getCause();
-    return new SnapshotException(
+    return new CommandException(
         doing + " at " + source + ": " + why + (cause == null ? "" : ": " + cause.getMessage()), e);
   }
 

@@ -1,10 +1,10 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -37,15 +37,15 @@ public final class LiveImport {
   /**
    * Imports from etcd.
    *
-   * @throws SnapshotException if the target isn't empty, or anything fails. The target stays empty
+   * @throws CommandException if the target isn't empty, or anything fails. The target stays empty
    *     then, unless the message says otherwise
    */
   public static Imported read(LiveSource from, Endpoint to, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     try {
       RestoreTarget.checkEmpty(to);
     } catch (LogException e) {
-      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+      throw new CommandException(Restore.explain(e, to.toString()), e);
     }
     try (LiveEtcd etcd = LiveEtcd.connect(from)) {
       if (from.prefix().isEmpty()) {
@@ -60,7 +60,7 @@ public final class LiveImport {
 
   /** Returns empty if the user may not take snapshots. */
   private static Optional<Imported> bySnapshot(LiveEtcd etcd, Endpoint to, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     try (TempFile temp = TempFile.open(existing(to.spoolFolder()), 0)) {
       if (!download(etcd, temp, progress.firstHalf())) {
         return Optional.empty();
@@ -70,7 +70,7 @@ public final class LiveImport {
               temp.channel(), "the snapshot of " + etcd, to, progress.secondHalf());
       return Optional.of(new Imported(report, compare(etcd, report)));
     } catch (IOException e) {
-      throw new SnapshotException("writing a snapshot to a file: " + e.getMessage(), e);
+      throw new CommandException("writing a snapshot to a file: " + e.getMessage(), e);
     }
   }
 
@@ -84,7 +84,7 @@ public final class LiveImport {
   }
 
   private static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)
-      throws IOException, SnapshotException {
+      throws IOException, CommandException {
     BlockingClientCall<?, SnapshotResponse> parts = etcd.snapshot();
     try {
       long bytes = 0;
@@ -101,20 +101,20 @@ public final class LiveImport {
     } catch (StatusException e) {
       return refused(etcd, e);
     } catch (TimeoutException e) {
-      throw new SnapshotException(
+      throw new CommandException(
           "a snapshot at " + etcd + ": nothing came for " + PART_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new SnapshotException("interrupted", e);
+      throw new CommandException("interrupted", e);
     } finally {
       parts.cancel("no more is wanted", null);
     }
   }
 
   /** Returns false if the user may not take snapshots, but perhaps read keys. Else throws. */
-  private static boolean refused(LiveEtcd etcd, StatusException e) throws SnapshotException {
+  private static boolean refused(LiveEtcd etcd, StatusException e) throws CommandException {
     if (LiveEtcd.notServed(e.getStatus())) {
-      throw new SnapshotException(
+      throw new CommandException(
           etcd
               + " serves no snapshots. If it is a kine, name its database: --from kine:ENDPOINT."
               + " Else name the keys that are wanted: --prefix",
@@ -127,7 +127,7 @@ public final class LiveImport {
   }
 
   /** Compares etcd's hash of its keys with that of the imported ones. */
-  private static String compare(LiveEtcd etcd, RestoreReport report) throws SnapshotException {
+  private static String compare(LiveEtcd etcd, RestoreReport report) throws CommandException {
     KvHash ours = report.hash();
     if (ours == null) {
       return notCompared("the source was restored with --bump-revision");
@@ -142,7 +142,7 @@ public final class LiveImport {
       return notCompared("it was compacted meanwhile");
     }
     if (theirs.getHash() != ours.hash()) {
-      throw new SnapshotException(
+      throw new CommandException(
           "%s has another HashKV at revision %d (%08x) than its source (%08x): delete what is there"
               .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
     }

@@ -1,8 +1,8 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.EtcdFolder;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -291,7 +291,7 @@ public final class Predecessor {
           .addKeyValue("keys", report.rows())
           .log("imported the data of kine; its table is no longer used, and stays as it is");
       return null;
-    } catch (SnapshotException e) {
+    } catch (CommandException e) {
       return new StartException("importing the data of kine: " + e.getMessage(), e);
     }
   }

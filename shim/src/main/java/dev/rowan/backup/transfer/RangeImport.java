@@ -1,11 +1,11 @@
 package dev.rowan.backup.transfer;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
@@ -54,7 +54,7 @@ final class RangeImport {
   }
 
   static Imported read(LiveEtcd etcd, ByteString prefix, Endpoint to, Progress progress)
-      throws SnapshotException {
+      throws CommandException {
     try (TempFile temp = TempFile.open(LiveImport.existing(to.spoolFolder()), 0)) {
       RangeImport ranges = new RangeImport(etcd, temp, progress);
       ranges.collect(prefix);
@@ -66,9 +66,9 @@ final class RangeImport {
     } catch (StatusRuntimeException e) {
       throw etcd.failed("reading keys", e);
     } catch (LogException e) {
-      throw new SnapshotException(Restore.explain(e, to.toString()), e);
+      throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (IOException e) {
-      throw new SnapshotException("keeping keys in a file: " + e, e);
+      throw new CommandException("keeping keys in a file: " + e, e);
     }
   }
 
@@ -109,7 +109,7 @@ final class RangeImport {
     }
   }
 
-  private RestoreReport write(Endpoint to) throws LogException, IOException, SnapshotException {
+  private RestoreReport write(Endpoint to) throws LogException, IOException, CommandException {
     waiting.sort(
         Comparator.comparingLong(Waiting::modRevision).thenComparingLong(Waiting::position));
     try (RestoreTarget target = RestoreTarget.open(to)) {
@@ -119,7 +119,7 @@ final class RangeImport {
         sub = next.modRevision() == last ? sub + 1 : 0;
         last = next.modRevision();
         if (sub > RowId.SUB_MAX || last > RowId.REVISION_MAX) {
-          throw new SnapshotException(
+          throw new CommandException(
               "revision " + last + ", or the number of its keys, is more than Rowan can hold");
         }
         target.add(row(RowId.of(last, sub), KeyValue.parseFrom(read(next))));

@@ -1,6 +1,6 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.ValueForm;
 import io.grpc.Status;
@@ -24,14 +24,14 @@ public final class Inspector {
    * @param redirected whether the output goes to a file or a program. A single value then keeps its
    *     line endings
    * @param notes receives what a user has to know of manifests, also if these go to another program
-   * @throws SnapshotException if the store can't be read, or nothing is found; the message says why
+   * @throws CommandException if the store can't be read, or nothing is found; the message says why
    */
   public static void run(
       Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
-      throws SnapshotException {
+      throws CommandException {
     boolean deleted = asked.question() instanceof Inspection.Question.Deleted;
     List<KeyNames.Keys> searched = new ArrayList<>();
-    SnapshotException denied = null;
+    CommandException denied = null;
     try (PastSource source = PastSource.open(asked.store())) {
       Inspection known = asked;
       for (KeyNames.Keys keys : KeyNames.of(asked.keys(), deleted)) {
@@ -42,7 +42,7 @@ public final class Inspector {
             return;
           }
           searched.add(keys);
-        } catch (SnapshotException e) {
+        } catch (CommandException e) {
           if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
             throw e;
           }
@@ -56,7 +56,7 @@ public final class Inspector {
   /** Prints what is found of these keys. Returns false if that is nothing. */
   private static boolean print(
       PastPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
-      throws SnapshotException {
+      throws CommandException {
     return pages.asked().output() == Inspection.Output.MANIFEST
         ? printManifests(pages, out, notes)
         : printRows(pages, out, redirected);
@@ -64,7 +64,7 @@ public final class Inspector {
 
   /** Prints manifests, and notes their comments: what is left out or hidden. */
   private static boolean printManifests(
-      PastPages pages, Consumer<String> out, Consumer<String> notes) throws SnapshotException {
+      PastPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
     boolean[] found = {false};
     Map<String, Integer> comments = new LinkedHashMap<>();
     pages.manifests(yaml -> {
@@ -80,7 +80,7 @@ public final class Inspector {
   }
 
   private static boolean printRows(PastPages pages, Consumer<String> out, boolean redirected)
-      throws SnapshotException {
+      throws CommandException {
     Printing printing = new Printing(pages, out, redirected);
     pages.forEach(printing.form(), printing);
     return printing.end();
@@ -143,9 +143,9 @@ public final class Inspector {
     }
   }
 
-  private static SnapshotException nothing(Inspection asked, List<KeyNames.Keys> meant) {
+  private static CommandException nothing(Inspection asked, List<KeyNames.Keys> meant) {
     String names = String.join(" or ", meant.stream().map(KeyNames.Keys::name).toList());
-    return new SnapshotException(
+    return new CommandException(
         switch (asked.question()) {
           case Inspection.Question.History _ -> "no change of " + names + " is known";
           case Inspection.Question.State _ ->

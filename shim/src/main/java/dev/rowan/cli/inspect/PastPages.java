@@ -2,7 +2,7 @@ package dev.rowan.cli.inspect;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -27,7 +27,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
    *
    * @param notes receives since when the history is complete
    */
-  PastPages known(Consumer<String> notes) throws SnapshotException {
+  PastPages known(Consumer<String> notes) throws CommandException {
     return switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
           isKnown(since, notes) ? this : with(new Inspection.Question.History(EVER, until));
@@ -37,7 +37,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
     };
   }
 
-  private boolean isKnown(Moment since, Consumer<String> notes) throws SnapshotException {
+  private boolean isKnown(Moment since, Consumer<String> notes) throws CommandException {
     // Manifests of older deletions would bring back what nobody asked for.
     if (since.equals(EVER) || asked.output() == Inspection.Output.MANIFEST) {
       return true;
@@ -46,7 +46,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
     try {
       var _ = source.changes(one.setShowSecrets(false).build());
       return true;
-    } catch (SnapshotException e) {
+    } catch (CommandException e) {
       Status status = Status.fromThrowable(e);
       boolean own = String.valueOf(status.getDescription()).startsWith(PastRefusal.OWN);
       if (!own || status.getCode() != Status.Code.OUT_OF_RANGE) {
@@ -70,7 +70,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
   }
 
   /** Passes on all rows: changes newest first, or keys in their order. */
-  void forEach(ValueForm form, Consumer<HistoryRow> visitor) throws SnapshotException {
+  void forEach(ValueForm form, Consumer<HistoryRow> visitor) throws CommandException {
     switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
           changes(request(form).setSince(since).setUntil(until), visitor);
@@ -94,7 +94,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
   }
 
   private void changes(HistoryChangesRequest.Builder request, Consumer<HistoryRow> visitor)
-      throws SnapshotException {
+      throws CommandException {
     HistoryChangesResponse page;
     do {
       page = source.changes(request.build());
@@ -104,7 +104,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
   }
 
   private void state(Moment at, ValueForm form, Consumer<HistoryRow> visitor)
-      throws SnapshotException {
+      throws CommandException {
     HistoryRangeRequest.Builder request =
         HistoryRangeRequest.newBuilder()
             .setKey(keys.key())
@@ -124,7 +124,7 @@ record PastPages(PastSource source, Inspection asked, KeyNames.Keys keys) {
   }
 
   /** Passes on a file of manifests in parts. */
-  void manifests(Consumer<String> yaml) throws SnapshotException {
+  void manifests(Consumer<String> yaml) throws CommandException {
     HistoryManifestsRequest.Builder request =
         HistoryManifestsRequest.newBuilder()
             .setKey(keys.key())

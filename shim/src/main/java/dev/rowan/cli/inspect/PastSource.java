@@ -1,6 +1,6 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -11,19 +11,19 @@ import java.util.function.Consumer;
 /** Answers requests of the History service: a server, or a database. Not thread safe. */
 interface PastSource extends AutoCloseable {
   /** Opens a store. */
-  static PastSource open(Inspection.Store store) throws SnapshotException {
+  static PastSource open(Inspection.Store store) throws CommandException {
     return switch (store) {
       case Inspection.Store.Served served -> ServedPast.open(served.servers());
       case Inspection.Store.InDatabase database -> StoredPast.open(database.endpoint());
     };
   }
 
-  HistoryRangeResponse range(HistoryRangeRequest request) throws SnapshotException;
+  HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException;
 
-  HistoryChangesResponse changes(HistoryChangesRequest request) throws SnapshotException;
+  HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException;
 
   /** Passes on parts of a file of YAML. */
-  void manifests(HistoryManifestsRequest request, Consumer<String> yaml) throws SnapshotException;
+  void manifests(HistoryManifestsRequest request, Consumer<String> yaml) throws CommandException;
 
   @Override
   void close();

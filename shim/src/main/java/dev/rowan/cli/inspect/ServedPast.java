@@ -1,6 +1,6 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -31,8 +31,8 @@ final class ServedPast implements PastSource {
   }
 
   /** Connects to the first server that answers. */
-  static PastSource open(List<LiveSource> servers) throws SnapshotException {
-    SnapshotException failure = new SnapshotException("no server is named");
+  static PastSource open(List<LiveSource> servers) throws CommandException {
+    CommandException failure = new CommandException("no server is named");
     for (LiveSource server : servers) {
       try {
         LiveEtcd connected = LiveEtcd.connect(server);
@@ -40,8 +40,8 @@ final class ServedPast implements PastSource {
           return new ServedPast(connected);
         }
         connected.close();
-        failure = new SnapshotException(server + " doesn't answer");
-      } catch (SnapshotException e) {
+        failure = new CommandException(server + " doesn't answer");
+      } catch (CommandException e) {
         failure = e;
       }
     }
@@ -49,7 +49,7 @@ final class ServedPast implements PastSource {
   }
 
   @Override
-  public HistoryRangeResponse range(HistoryRangeRequest request) throws SnapshotException {
+  public HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException {
     return call(channel ->
         HistoryGrpc.newBlockingStub(channel)
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
@@ -57,7 +57,7 @@ final class ServedPast implements PastSource {
   }
 
   @Override
-  public HistoryChangesResponse changes(HistoryChangesRequest request) throws SnapshotException {
+  public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
     return call(channel ->
         HistoryGrpc.newBlockingStub(channel)
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
@@ -66,7 +66,7 @@ final class ServedPast implements PastSource {
 
   @Override
   public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
-      throws SnapshotException {
+      throws CommandException {
     var _ =
         call(channel -> {
           HistoryGrpc.newBlockingStub(channel)
@@ -77,7 +77,7 @@ final class ServedPast implements PastSource {
         });
   }
 
-  private <R> R call(Function<Channel, R> call) throws SnapshotException {
+  private <R> R call(Function<Channel, R> call) throws CommandException {
     try {
       return server.call(call);
     } catch (StatusRuntimeException e) {
@@ -85,9 +85,9 @@ final class ServedPast implements PastSource {
     }
   }
 
-  private SnapshotException explained(StatusRuntimeException e) {
+  private CommandException explained(StatusRuntimeException e) {
     if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-      return new SnapshotException(
+      return new CommandException(
           server + " has no History service: it is an etcd, or an older Rowan", e);
     }
     return StoredPast.isRefusal(e) ? StoredPast.explained(e) : server.failed("reading", e);

@@ -1,6 +1,6 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.SnapshotException;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -27,7 +27,7 @@ final class StoredPast implements PastSource {
     this.past = past;
   }
 
-  static PastSource open(Endpoint endpoint) throws SnapshotException {
+  static PastSource open(Endpoint endpoint) throws CommandException {
     try {
       RevisionLog log = endpoint.openPast();
       try {
@@ -37,7 +37,7 @@ final class StoredPast implements PastSource {
         throw e;
       }
     } catch (LogException e) {
-      throw new SnapshotException(String.valueOf(e.getMessage()), e);
+      throw new CommandException(String.valueOf(e.getMessage()), e);
     }
   }
 
@@ -45,11 +45,11 @@ final class StoredPast implements PastSource {
     R read() throws LogException;
   }
 
-  private static <R> R read(Read<R> read) throws SnapshotException {
+  private static <R> R read(Read<R> read) throws CommandException {
     try {
       return read.read();
     } catch (LogException e) {
-      throw new SnapshotException(String.valueOf(e.getMessage()), e);
+      throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
       throw explained(e);
     }
@@ -60,23 +60,23 @@ final class StoredPast implements PastSource {
     return String.valueOf(e.getStatus().getDescription()).startsWith(PastRefusal.OWN);
   }
 
-  static SnapshotException explained(StatusRuntimeException e) {
-    return new SnapshotException(PastRefusal.textOf(e), e);
+  static CommandException explained(StatusRuntimeException e) {
+    return new CommandException(PastRefusal.textOf(e), e);
   }
 
   @Override
-  public HistoryRangeResponse range(HistoryRangeRequest request) throws SnapshotException {
+  public HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException {
     return read(() -> past.range(request).build());
   }
 
   @Override
-  public HistoryChangesResponse changes(HistoryChangesRequest request) throws SnapshotException {
+  public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
     return read(() -> past.changes(request).build());
   }
 
   @Override
   public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
-      throws SnapshotException {
+      throws CommandException {
     Iterator<String> documents = read(() -> past.manifests(request).iterator());
     while (documents.hasNext()) {
       yaml.accept(documents.next());

@@ -1,12 +1,14 @@
 package dev.rowan.cli.warmup;
 
 import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.HeapCare;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Signals;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
+import dev.rowan.telemetry.logging.InitialLogging;
 import dev.rowan.telemetry.logging.Logging;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,6 +63,8 @@ public final class Warmup {
   public static void main(String[] args) throws Exception {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
+      InitialLogging.claim();
+      HeapCare.start();
       commandLine();
       switch (args[0]) {
         case "alone" -> alone(directory);

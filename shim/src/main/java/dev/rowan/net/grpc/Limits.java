@@ -8,9 +8,8 @@ import io.grpc.Status;
  * @param txnOpsMax operations in one transaction
  * @param requestBytesMax size of one request
  * @param streamsMax concurrent calls on one connection
- * @param quotaBytes store size above which puts are refused; 0 for the default, negative for none
  */
-public record Limits(int txnOpsMax, int requestBytesMax, int streamsMax, long quotaBytes) {
+public record Limits(int txnOpsMax, int requestBytesMax, int streamsMax) {
   /** Bytes that framing and headers may add to a request. etcd's value. */
   private static final int OVERHEAD_BYTES = 512 * 1024;
 

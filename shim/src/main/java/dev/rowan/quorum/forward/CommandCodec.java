@@ -25,13 +25,7 @@ final class CommandCodec {
   /** Whether the leader carries a command out for all members. */
   static boolean ofLeader(Command<?> command) {
     return switch (command) {
-      case Command.Defragment _,
-          Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.Sync _,
-          Command.Prune _,
-          Command.ExpireHistory _ ->
-          false;
+      case Command.ExpireLeases _, Command.BeginTerm _ -> false;
       case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.EndTokens);
       case Command.OfClient<?> _, Command.Downgrade _ -> true;
     };
@@ -51,12 +45,7 @@ final class CommandCodec {
       case Command.OfClient<?> c -> encode(c.request(), to);
       case Command.Downgrade c -> to.setDowngrade(encode(c));
       case Command.Auth<?> c -> encode(c.command(), to);
-      case Command.Defragment _,
-          Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.Sync _,
-          Command.Prune _,
-          Command.ExpireHistory _ ->
+      case Command.ExpireLeases _, Command.BeginTerm _ ->
           throw new IllegalArgumentException("each member carries out " + command + " by itself");
     }
     return to.build();

@@ -3,7 +3,9 @@ package dev.rowan.quorum.forward;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.proto.rowanpb.Answer;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.quorum.forward.ForwardedCommands.ArrivedCall;
@@ -13,6 +15,7 @@ import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.Forwarding;
 import dev.rowan.store.commit.QueuedCommand;
 import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.host.Deadlines;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -193,7 +196,7 @@ final class CommandForwarder implements Forwarding {
   private void read(long position) {
     var _ =
         sequencer
-            .submit(new Command.Sync(position, false))
+            .sync(position, false)
             .whenComplete((reached, refusal) -> {
               if (refusal == null) {
                 published(reached);
@@ -210,14 +213,22 @@ final class CommandForwarder implements Forwarding {
   private void answer(ArrivedCall call) {
     ByteString ownHeader = AnswerCodec.ownHeader(identity);
     for (int i = 0; i < call.commands().size(); i++) {
-      QueuedCommand<?> queued = call.commands().get(i);
-      try {
-        queued.answer(
-            AnswerCodec.decode(call.reply().getAnswers(i), queued.command(), identity, ownHeader));
-      } catch (InvalidProtocolBufferException e) {
-        log.atError().setCause(e).log("an answer of the leader could not be read");
-        queued.answer(EtcdError.INTERNAL.exception());
+      answer(call.commands().get(i), call.reply().getAnswers(i), ownHeader);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // the codec parses the response that belongs to the command
+  private <R> void answer(QueuedCommand<R> queued, Answer answer, ByteString ownHeader) {
+    try {
+      Object outcome = AnswerCodec.decode(answer, queued.command(), identity, ownHeader);
+      if (outcome instanceof EtcdException refusal) {
+        queued.fail(refusal);
+      } else {
+        queued.respond((R) outcome);
       }
+    } catch (InvalidProtocolBufferException e) {
+      log.atError().setCause(e).log("an answer of the leader could not be read");
+      queued.fail(EtcdError.INTERNAL.exception());
     }
   }
 
@@ -246,7 +257,7 @@ final class CommandForwarder implements Forwarding {
   }
 
   @Override
-  public void refuseLate(long nowNanos) {
+  public long refuseLate(long nowNanos) {
     commands.resume();
     ForwardedCommands.Open open = commands.open();
     for (QueuedCommand<?> queued : open.waiting()) {
@@ -256,6 +267,8 @@ final class CommandForwarder implements Forwarding {
       refuseLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
     goOn();
+    // Commands that paused after a failed call go on at the next check.
+    return Deadlines.PRECISION.toNanos();
   }
 
   /**
@@ -274,8 +287,8 @@ final class CommandForwarder implements Forwarding {
     queued.fail((open.leaderId() == 0 ? leaderless : led).exception());
   }
 
-  /** Commands that were taken and aren't answered yet. */
-  int open() {
+  @Override
+  public int waiting() {
     return commands.size();
   }
 

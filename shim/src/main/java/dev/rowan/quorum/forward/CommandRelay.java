@@ -55,7 +55,7 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
   /** Number of commands of this member's clients that wait for the leader. */
   public int open() {
     Serving running = serving;
-    return running == null ? 0 : running.forwarder().open();
+    return running == null ? 0 : running.forwarder().waiting();
   }
 
   @Override

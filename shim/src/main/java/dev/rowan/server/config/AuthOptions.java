@@ -15,9 +15,12 @@ final class AuthOptions {
   private AuthOptions() {}
 
   static ServerConfig.Auth read(Flags flags) throws UsageException {
+    return new ServerConfig.Auth(jwt(flags), flags.get(Flag.BCRYPT_COST).count());
+  }
+
+  static Duration simpleTokenTtl(Flags flags) throws UsageException {
     long ttl = flags.get(Flag.AUTH_TOKEN_TTL).number();
-    return new ServerConfig.Auth(
-        jwt(flags), Duration.ofSeconds(ttl == 0 ? TOKEN_TTL_SECONDS : ttl));
+    return Duration.ofSeconds(ttl == 0 ? TOKEN_TTL_SECONDS : ttl);
   }
 
   private static @Nullable JwtKey jwt(Flags flags) throws UsageException {

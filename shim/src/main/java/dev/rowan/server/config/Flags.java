@@ -1,7 +1,7 @@
 package dev.rowan.server.config;
 
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -210,24 +210,24 @@ public final class Flags {
   }
 
   /**
-   * All booleans, numbers and durations, except those for quorums and tracing: these are checked
-   * only if the feature is on.
+   * Returns the switches that are on. Also checks all numbers and durations, except those for
+   * quorums and tracing: these are checked only if the feature is on.
    */
-  Map<Flag, Object> values() throws UsageException {
-    Map<Flag, Object> values = new EnumMap<>(Flag.class);
+  Set<Flag> switches() throws UsageException {
+    Set<Flag> on = EnumSet.noneOf(Flag.class);
     for (Flag flag : Flag.values()) {
       if (flag.support == Flag.Support.SERVED && flag.group != Flag.Group.TRACING) {
         FlagValue value = get(flag);
-        if (flag.type == FlagType.BOOL) {
-          values.put(flag, value.bool());
+        if (flag.type == FlagType.BOOL && value.bool()) {
+          on.add(flag);
         } else if (flag.type == FlagType.DURATION) {
-          values.put(flag, value.duration());
+          var _ = value.duration();
         } else if (flag.type.isNumber()) {
-          values.put(flag, value.number());
+          var _ = value.number();
         }
       }
     }
-    return values;
+    return on;
   }
 
   /** Whether the value, or the default, isn't empty. */

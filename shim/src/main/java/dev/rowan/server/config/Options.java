@@ -9,6 +9,7 @@ import dev.rowan.net.grpc.Limits;
 import dev.rowan.server.config.ServerConfig.Addresses;
 import dev.rowan.server.config.ServerConfig.Http;
 import dev.rowan.server.config.ServerConfig.Timing;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.compaction.Retention;
 import dev.rowan.store.history.HistoryConfig;
 import dev.rowan.store.history.KeptKeys;
@@ -72,23 +73,39 @@ public final class Options {
     Limits limits = limits();
     Timing timing = timing();
     return new ServerConfig(
-        flags.values(),
+        flags.switches(),
         flags.get(Flag.NAME).text(),
         endpoint,
+        store(timing),
         addresses,
         TlsOptions.read(flags, addresses, certificates(endpoint)),
         limits,
         keepalive(),
         timing,
-        retention(),
-        history(),
         AuthOptions.read(flags),
         LogOptions.log(flags, terminal),
         TracingOptions.read(flags),
         http(),
-        flags.get(Flag.METRICS).word().equals("extensive"),
+        new ServerConfig.Monitoring(
+            flags.get(Flag.METRICS).word().equals("extensive"),
+            flags.get(Flag.WARNING_UNARY_REQUEST_DURATION).duration(),
+            flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         QuorumOptions.read(flags, endpoint, addresses, limits, timing),
         new ServerConfig.Kine(kine(endpoint), false));
+  }
+
+  private StoreConfig store(Timing timing) throws UsageException {
+    return new StoreConfig(
+        timing.requestTimeout(),
+        timing.electionTimeout(),
+        flags.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL).duration(),
+        AuthOptions.simpleTokenTtl(flags),
+        flags.get(Flag.QUOTA_BACKEND_BYTES).number(),
+        new StoreConfig.Compaction(
+            retention(),
+            flags.get(Flag.COMPACTION_BATCH_LIMIT).count(),
+            flags.get(Flag.COMPACTION_SLEEP_INTERVAL).duration()),
+        history());
   }
 
   /**
@@ -263,8 +280,7 @@ public final class Options {
     return new Limits(
         flags.get(Flag.MAX_TXN_OPS).count(),
         flags.get(Flag.MAX_REQUEST_BYTES).count(),
-        flags.get(Flag.MAX_CONCURRENT_STREAMS).count(),
-        flags.get(Flag.QUOTA_BACKEND_BYTES).number());
+        flags.get(Flag.MAX_CONCURRENT_STREAMS).count());
   }
 
   private Keepalive keepalive() throws UsageException {

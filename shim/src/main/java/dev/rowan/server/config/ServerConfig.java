@@ -5,100 +5,86 @@ import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;
 import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.auth.JwtKey;
-import dev.rowan.store.compaction.Retention;
-import dev.rowan.store.history.HistoryConfig;
 import dev.rowan.telemetry.logging.LogConfig;
 import dev.rowan.telemetry.tracing.TracingConfig;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's validated options. Immutable. {@link #isOn}, {@link #number} and {@link #duration}
- * read single flags. The records hold flags that belong together.
+ * The server's validated options. Immutable.
  *
- * @param values booleans, numbers and durations by flag
+ * @param switches the flags without a value that are on
  * @param name this member's name
  * @param endpoint the location of the store
  * @param addresses URLs on which the server listens, and those in member lists
  * @param tls for https and unixs URLs; null if there are none
- * @param limits of requests and of the store
+ * @param limits of requests
  * @param keepalive pings of client connections
  * @param timing of elections, which also sets the shortest lease and the request timeout
- * @param retention the history that automatic compaction keeps
- * @param history null if nothing is kept after a compaction
- * @param auth tokens of users
+ * @param auth passwords and tokens of users
  * @param log level, format and outputs
  * @param tracing null if it is off
  * @param http origins and hosts that may use HTTP
- * @param extensiveMetrics whether to measure the latency of each gRPC method
  * @param quorum null if this process isn't a member of a quorum
  * @param kine where a kine with the same endpoint has its data
  */
 public record ServerConfig(
-    Map<Flag, Object> values,
+    Set<Flag> switches,
     String name,
     Endpoint endpoint,
+    StoreConfig store,
     Addresses addresses,
     @Nullable TlsConfig tls,
     Limits limits,
     Keepalive keepalive,
     Timing timing,
-    Retention retention,
-    @Nullable HistoryConfig history,
     Auth auth,
     LogConfig log,
     @Nullable TracingConfig tracing,
     Http http,
-    boolean extensiveMetrics,
+    Monitoring monitoring,
     @Nullable QuorumConfig quorum,
     Kine kine) {
   public ServerConfig {
-    values = Map.copyOf(values);
+    switches = Set.copyOf(switches);
   }
 
   /** The same, in place of a kine, with its store at another endpoint perhaps. */
   public ServerConfig inPlaceOf(Endpoint kine, Endpoint endpoint) {
     return new ServerConfig(
-        values,
+        switches,
         name,
         endpoint,
+        store,
         addresses,
         tls,
         limits,
         keepalive,
         timing,
-        retention,
-        history,
         auth,
         log,
         tracing,
         http,
-        extensiveMetrics,
+        monitoring,
         quorum,
         new Kine(kine, true));
   }
 
   public boolean isOn(Flag flag) {
-    return (Boolean) value(flag);
+    return switches.contains(flag);
   }
 
-  public int number(Flag flag) {
-    return Math.toIntExact((Long) value(flag));
-  }
-
-  public Duration duration(Flag flag) {
-    return (Duration) value(flag);
-  }
-
-  private Object value(Flag flag) {
-    return Objects.requireNonNull(values.get(flag), flag.dashed());
-  }
+  /**
+   * What is measured, and what is logged as slow.
+   *
+   * @param extensive whether to measure the latency of each gRPC method
+   */
+  public record Monitoring(boolean extensive, Duration slowCall, Duration slowCommit) {}
 
   /**
    * The server's URLs.
@@ -173,10 +159,9 @@ public record ServerConfig(
   }
 
   /**
-   * Tokens of users.
+   * Passwords and tokens of users.
    *
    * @param jwt signs and verifies tokens; null for simple tokens
-   * @param simpleTokenTtl time until an unused simple token expires
    */
-  public record Auth(@Nullable JwtKey jwt, Duration simpleTokenTtl) {}
+  public record Auth(@Nullable JwtKey jwt, int bcryptCost) {}
 }

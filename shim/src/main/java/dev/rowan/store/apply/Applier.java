@@ -5,8 +5,15 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmResponse;
+import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.rowan.proto.etcdserverpb.DowngradeResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -18,14 +25,23 @@ import dev.rowan.proto.etcdserverpb.LeaseStatus;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.store.alarm.AlarmRows;
+import dev.rowan.store.alarm.Alarms;
+import dev.rowan.store.alarm.DowngradeJob;
+import dev.rowan.store.alarm.DowngradeVersion;
 import dev.rowan.store.auth.AuthAdmin;
+import dev.rowan.store.auth.AuthCommand;
 import dev.rowan.store.auth.Caller;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.LeaseRows;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
+import dev.rowan.telemetry.metrics.Metrics;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,12 +56,13 @@ public final class Applier {
 
   private final PendingBatch pending;
   private final Lessor leases;
-  private final TxnApplier txns;
-  private final MaintenanceApplier maintenance;
+  final TxnApplier txns;
+  private final MetaState meta;
   private final CommandAccess access;
   private final AuthAdmin auth;
   private final Identity identity;
   private final boolean shared;
+  private final List<Consumer<Metrics>> counts = new ArrayList<>();
 
   /**
    * Makes an applier for one batch.
@@ -57,7 +74,7 @@ public final class Applier {
     this.pending = pending;
     this.leases = pending.leases();
     this.txns = new TxnApplier(pending, identity);
-    this.maintenance = new MaintenanceApplier(pending, identity);
+    this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
     this.auth = new AuthAdmin(pending.auth(), pending::setMeta, pending.position());
     this.identity = identity;
@@ -70,41 +87,35 @@ public final class Applier {
    * @param caller on whose behalf. Permissions are checked before everything else except alarms
    *     (C-11)
    */
-  public Object apply(Command<?> command, Caller caller) throws LogException {
-    maintenance.checkAlarms(command);
+  public <R> R apply(Command<R> command, Caller caller) throws LogException {
+    checkAlarms(command);
     access.check(command, caller);
-    return switch (command) {
-      case Command.Put put -> txns.put(put.request());
-      case Command.DeleteRange deletion -> txns.deleteRange(deletion.request());
-      case Command.Txn txn -> txns.txn(txn.request());
-      case Command.Compact compact -> compact(compact.request());
-      case Command.LeaseGrant grant -> grant(grant.request());
-      case Command.LeaseRevoke revoke -> revoke(revoke.request());
-      case Command.LeaseKeepAlive keepAlive -> keepAlive(keepAlive.request());
-      case Command.LeaseTimeToLive timeToLive -> timeToLive(timeToLive.request());
-      case Command.LeaseLeases ignored -> leases();
-      case Command.Alarm alarm -> maintenance.alarm(alarm.request());
-      case Command.Downgrade downgrade ->
-          maintenance.downgrade(downgrade.action(), downgrade.target());
-      case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
-      case Command.ExpireLeases expire -> expire(expire);
-      case Command.BeginTerm begin -> beginTerm(begin.term());
-      case Command.Sync ignored -> throw betweenBatches(command);
-      case Command.Prune ignored -> throw betweenBatches(command);
-      case Command.ExpireHistory ignored -> throw betweenBatches(command);
-      case Command.Defragment ignored -> throw betweenBatches(command);
-    };
+    return command.applyTo(this, caller);
   }
 
-  private static IllegalArgumentException betweenBatches(Command<?> command) {
-    return new IllegalArgumentException(command + " is carried out between batches");
+  /** Counts what was applied, once it is committed. */
+  public void count(Metrics metrics) {
+    counts.forEach(count -> count.accept(metrics));
+  }
+
+  TxnResponse txn(TxnRequest request) throws LogException {
+    TxnResponse response = txns.txn(request);
+    if (response.getResponsesCount() > 1) {
+      counts.add(Metrics::multiOpTxn);
+    }
+    return response;
+  }
+
+  @SuppressWarnings("unchecked") // AuthAdmin gives each command the response of its type
+  <R> R auth(AuthCommand<R> command, Caller caller) {
+    return (R) auth.apply(command, caller, header());
   }
 
   private ResponseHeader header() {
     return identity.header(pending.revision());
   }
 
-  private CompactionResponse compact(CompactionRequest request) {
+  CompactionResponse compact(CompactionRequest request) {
     if (request.getRevision() <= pending.compactRevision()) {
       throw EtcdError.COMPACTED.exception();
     }
@@ -115,7 +126,7 @@ public final class Applier {
     return CompactionResponse.newBuilder().setHeader(header()).build();
   }
 
-  private LeaseGrantResponse grant(LeaseGrantRequest request) {
+  LeaseGrantResponse grant(LeaseGrantRequest request) {
     if (request.getTTL() > Lessor.TTL_SECONDS_MAX) {
       throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
     }
@@ -124,6 +135,7 @@ public final class Applier {
     }
     leases.grant(request.getID(), request.getTTL(), 0);
     store(request.getID(), request.getTTL());
+    counts.add(metrics -> metrics.leaseGranted(request.getTTL()));
     return LeaseGrantResponse.newBuilder()
         .setHeader(header())
         .setID(request.getID())
@@ -135,12 +147,13 @@ public final class Applier {
     pending.setMeta(LeaseRows.BUCKET, LeaseRows.id(leaseId), LeaseRows.blob(leaseId, ttlSeconds));
   }
 
-  private LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
+  LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
     Lease lease = leases.find(request.getID());
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
     end(lease);
+    counts.add(Metrics::leaseRevoked);
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
   }
 
@@ -174,7 +187,7 @@ public final class Applier {
   }
 
   /** Renews a lease, or revokes it if it has expired (L-4). */
-  private LeaseKeepAliveResponse keepAlive(LeaseKeepAliveRequest request) {
+  LeaseKeepAliveResponse keepAlive(LeaseKeepAliveRequest request) {
     LeaseKeepAliveResponse.Builder response =
         LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(request.getID());
     Lease lease = leases.find(request.getID());
@@ -182,19 +195,20 @@ public final class Applier {
       return response.build();
     }
     if (leases.ended(lease)) {
-      if (maintenance.leasesEnd()) {
+      if (leasesEnd()) {
         end(lease);
       }
       return response.build();
     }
     leases.renew(lease);
+    counts.add(Metrics::leaseRenewed);
     if (shared) {
       store(lease.id(), lease.ttlSeconds());
     }
     return response.setTTL(lease.ttlSeconds()).build();
   }
 
-  private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
+  LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(header()).setID(request.getID());
     @Nullable Lease lease = leases.find(request.getID());
@@ -208,7 +222,7 @@ public final class Applier {
     return response.build();
   }
 
-  private LeaseLeasesResponse leases() {
+  LeaseLeasesResponse leases() {
     LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
     for (Lease lease : leases.byRemainingTime()) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
@@ -216,17 +230,114 @@ public final class Applier {
     return response.build();
   }
 
-  private Integer expire(Command.ExpireLeases expire) {
-    if (expire.leaderAnew()) {
+  Integer expire(Command.ExpireLeases expire) {
+    if (expire.newLeader()) {
       leases.renewAll();
     }
     List<Lease> ended = leases.ended(expire.leasesMax(), expire.overdue());
     ended.forEach(this::end);
+    counts.add(metrics -> metrics.leasesExpired(ended.size()));
     return ended.size();
   }
 
-  private Long beginTerm(long term) {
+  Long beginTerm(long term) {
     pending.setMeta(TERM_BUCKET, TERM_ID, ByteString.copyFromUtf8(Long.toString(term)));
     return term;
+  }
+
+  /**
+   * M-11, M-12. Checked before permissions and before everything that a request refers to (C-11).
+   */
+  private void checkAlarms(Command<?> command) {
+    Alarms alarms = meta.alarms().current();
+    if (alarms.isEmpty()) {
+      return;
+    }
+    if (alarms.raised(AlarmType.CORRUPT) && writes(command)) {
+      throw EtcdError.CORRUPT.exception();
+    }
+    if (alarms.raised(AlarmType.NOSPACE) && grows(command)) {
+      throw EtcdError.NO_SPACE.exception();
+    }
+  }
+
+  /** Includes expired leases, which etcd revokes by the same command. */
+  private static boolean writes(Command<?> command) {
+    return switch (command) {
+      case Command.Put _ -> true;
+      case Command.DeleteRange _ -> true;
+      case Command.Txn _ -> true;
+      case Command.Compact _ -> true;
+      case Command.LeaseGrant _ -> true;
+      case Command.LeaseRevoke _ -> true;
+      case Command.ExpireLeases _ -> true;
+      default -> false;
+    };
+  }
+
+  /** Whether expired leases may be revoked (M-12). */
+  private boolean leasesEnd() {
+    return !meta.alarms().current().raised(AlarmType.CORRUPT);
+  }
+
+  private static boolean grows(Command<?> command) {
+    return switch (command) {
+      case Command.Put _ -> true;
+      case Command.Txn txn -> WriteCost.of(txn.request()) > 0;
+      case Command.LeaseGrant _ -> true;
+      default -> false;
+    };
+  }
+
+  /** M-2. A list needs a place in the order too, so that it shows every earlier change. */
+  AlarmResponse alarm(AlarmRequest request) {
+    AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(header());
+    if (request.getAction() == AlarmAction.GET) {
+      return response.addAllAlarms(meta.alarms().current().listedBy(request)).build();
+    }
+    AlarmMember alarm =
+        AlarmMember.newBuilder()
+            .setMemberID(request.getMemberID())
+            .setAlarmValue(request.getAlarmValue())
+            .build();
+    if (alarm.getAlarm() == AlarmType.NONE) {
+      return response.build();
+    }
+    if (request.getAction() == AlarmAction.ACTIVATE) {
+      if (meta.alarms().activate(alarm)) {
+        store(alarm, AlarmRows.blob());
+      }
+      return response.addAlarms(alarm).build();
+    }
+    if (meta.alarms().deactivate(alarm)) {
+      store(alarm, null);
+      response.addAlarms(alarm);
+    }
+    return response.build();
+  }
+
+  private void store(AlarmMember alarm, @Nullable ByteString blob) {
+    pending.setMeta(AlarmRows.BUCKET, AlarmRows.id(alarm), blob);
+  }
+
+  /**
+   * M-8.
+   *
+   * @param target a valid version; null to cancel
+   */
+  DowngradeResponse downgrade(DowngradeAction action, @Nullable String target) {
+    DowngradeJob job = meta.downgrade();
+    if (target != null && job.target() != null) {
+      throw EtcdError.DOWNGRADE_IN_PROGRESS.exception();
+    }
+    if (action != DowngradeAction.VALIDATE && (target != null || job.target() != null)) {
+      job.set(target);
+      ByteString blob = target == null ? null : ByteString.copyFromUtf8(target);
+      pending.setMeta(DowngradeJob.BUCKET, DowngradeJob.ID, blob);
+    }
+    return DowngradeResponse.newBuilder()
+        .setHeader(header())
+        .setVersion(DowngradeVersion.CLUSTER)
+        .build();
   }
 }

@@ -1,6 +1,7 @@
 package dev.rowan.store.apply;
 
 import com.google.protobuf.Message;
+import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmResponse;
@@ -25,7 +26,7 @@ import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.auth.AuthCommand;
-import dev.rowan.store.index.Garbage;
+import dev.rowan.store.auth.Caller;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +41,12 @@ public sealed interface Command<R> {
   int OVERHEAD_BYTES = 128;
 
   /** Bytes that the command counts for while it waits. */
-  int sizeBytes();
+  default int sizeBytes() {
+    return OVERHEAD_BYTES;
+  }
+
+  /** Calls the applier's method for this command. {@link Applier#apply} calls it. */
+  R applyTo(Applier applier, Caller caller) throws LogException;
 
   /** Whether a command renews a lease or a token. Over a shared log, that is a write. */
   static boolean renews(Command<?> command) {
@@ -81,29 +87,78 @@ public sealed interface Command<R> {
     }
   }
 
-  record Put(PutRequest request) implements OfClient<PutResponse> {}
+  record Put(PutRequest request) implements OfClient<PutResponse> {
+    @Override
+    public PutResponse applyTo(Applier applier, Caller caller) throws LogException {
+      return applier.txns.put(request);
+    }
+  }
 
-  record DeleteRange(DeleteRangeRequest request) implements OfClient<DeleteRangeResponse> {}
+  record DeleteRange(DeleteRangeRequest request) implements OfClient<DeleteRangeResponse> {
+    @Override
+    public DeleteRangeResponse applyTo(Applier applier, Caller caller) throws LogException {
+      return applier.txns.deleteRange(request);
+    }
+  }
 
-  record Txn(TxnRequest request) implements OfClient<TxnResponse> {}
+  record Txn(TxnRequest request) implements OfClient<TxnResponse> {
+    @Override
+    public TxnResponse applyTo(Applier applier, Caller caller) throws LogException {
+      return applier.txn(request);
+    }
+  }
 
-  record Compact(CompactionRequest request) implements OfClient<CompactionResponse> {}
+  record Compact(CompactionRequest request) implements OfClient<CompactionResponse> {
+    @Override
+    public CompactionResponse applyTo(Applier applier, Caller caller) {
+      return applier.compact(request);
+    }
+  }
 
   /** The request's id is set. */
-  record LeaseGrant(LeaseGrantRequest request) implements OfClient<LeaseGrantResponse> {}
+  record LeaseGrant(LeaseGrantRequest request) implements OfClient<LeaseGrantResponse> {
+    @Override
+    public LeaseGrantResponse applyTo(Applier applier, Caller caller) {
+      return applier.grant(request);
+    }
+  }
 
-  record LeaseRevoke(LeaseRevokeRequest request) implements OfClient<LeaseRevokeResponse> {}
+  record LeaseRevoke(LeaseRevokeRequest request) implements OfClient<LeaseRevokeResponse> {
+    @Override
+    public LeaseRevokeResponse applyTo(Applier applier, Caller caller) {
+      return applier.revoke(request);
+    }
+  }
 
-  record LeaseKeepAlive(LeaseKeepAliveRequest request)
-      implements OfClient<LeaseKeepAliveResponse> {}
+  record LeaseKeepAlive(LeaseKeepAliveRequest request) implements OfClient<LeaseKeepAliveResponse> {
+    @Override
+    public LeaseKeepAliveResponse applyTo(Applier applier, Caller caller) {
+      return applier.keepAlive(request);
+    }
+  }
 
   record LeaseTimeToLive(LeaseTimeToLiveRequest request)
-      implements OfClient<LeaseTimeToLiveResponse> {}
+      implements OfClient<LeaseTimeToLiveResponse> {
+    @Override
+    public LeaseTimeToLiveResponse applyTo(Applier applier, Caller caller) {
+      return applier.timeToLive(request);
+    }
+  }
 
-  record LeaseLeases(LeaseLeasesRequest request) implements OfClient<LeaseLeasesResponse> {}
+  record LeaseLeases(LeaseLeasesRequest request) implements OfClient<LeaseLeasesResponse> {
+    @Override
+    public LeaseLeasesResponse applyTo(Applier applier, Caller caller) {
+      return applier.leases();
+    }
+  }
 
   /** Lists, raises or disarms alarms; the action is a known one. */
-  record Alarm(AlarmRequest request) implements OfClient<AlarmResponse> {}
+  record Alarm(AlarmRequest request) implements OfClient<AlarmResponse> {
+    @Override
+    public AlarmResponse applyTo(Applier applier, Caller caller) {
+      return applier.alarm(request);
+    }
+  }
 
   /**
    * Checks, begins or cancels a downgrade.
@@ -113,27 +168,21 @@ public sealed interface Command<R> {
   record Downgrade(DowngradeAction action, @Nullable String target)
       implements Command<DowngradeResponse> {
     @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
+    public DowngradeResponse applyTo(Applier applier, Caller caller) {
+      return applier.downgrade(action, target);
     }
   }
 
   /** Reads or changes the auth store. */
   record Auth<R>(AuthCommand<R> command) implements Command<R> {
     @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES + command.sizeBytes();
+    public R applyTo(Applier applier, Caller caller) {
+      return applier.auth(command, caller);
     }
-  }
 
-  /**
-   * Defragments a part of a log that is not shared. Returns whether there is more to do. This
-   * command never times out.
-   */
-  record Defragment() implements Command<Boolean> {
     @Override
     public int sizeBytes() {
-      return OVERHEAD_BYTES;
+      return OVERHEAD_BYTES + command.sizeBytes();
     }
   }
 
@@ -142,70 +191,26 @@ public sealed interface Command<R> {
    *
    * @param leasesMax leases revoked at most. The others follow next time
    * @param overdue how long a lease must have been expired
-   * @param leaderAnew whether this member has just become the quorum's leader. Then each lease
-   *     first gets its whole time again, as in etcd, because renewals may have found no leader
-   *     (L-8)
+   * @param newLeader whether this member has just become the quorum's leader. Then each lease first
+   *     gets its whole time again, as in etcd, because renewals may have found no leader (L-8)
    */
-  record ExpireLeases(int leasesMax, Duration overdue, boolean leaderAnew)
+  record ExpireLeases(int leasesMax, Duration overdue, boolean newLeader)
       implements Command<Integer> {
-    public ExpireLeases(int leasesMax, Duration overdue) {
-      this(leasesMax, overdue, false);
+    @Override
+    public Integer applyTo(Applier applier, Caller caller) {
+      return applier.expire(this);
     }
 
-    @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
+    public ExpireLeases(int leasesMax, Duration overdue) {
+      this(leasesMax, overdue, false);
     }
   }
 
   /** Stores the term of an instance that has just opened the store, and returns it. */
   record BeginTerm(long term) implements Command<Long> {
     @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
-    }
-  }
-
-  /**
-   * Reads what other instances appended, at least up to a position. Returns the position reached.
-   *
-   * @param certain whether the log is known to reach that far
-   */
-  record Sync(long position, boolean certain) implements Command<Long> {
-    @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
-    }
-  }
-
-  /**
-   * Removes a part of the garbage that the index found. With the last part, the index forgets it.
-   *
-   * @param from the first of the garbage's units
-   * @param to after the last one
-   */
-  record Prune(Garbage garbage, int from, int to, long compactRevision) implements Command<Pruned> {
-    @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
-    }
-  }
-
-  /**
-   * What {@link Prune} did.
-   *
-   * @param to after the last of the garbage's units that it removed. Large rows take several steps
-   */
-  record Pruned(int to, Duration took) {}
-
-  /**
-   * Deletes rows of the history, as {@link dev.rowan.dialects.History#expire} does. Returns how
-   * many.
-   */
-  record ExpireHistory(long throughEnd, int rowsMax) implements Command<Integer> {
-    @Override
-    public int sizeBytes() {
-      return OVERHEAD_BYTES;
+    public Long applyTo(Applier applier, Caller caller) {
+      return applier.beginTerm(term);
     }
   }
 }

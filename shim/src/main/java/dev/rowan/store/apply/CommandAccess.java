@@ -41,8 +41,7 @@ final class CommandAccess {
       case Command.Put put -> put(state, caller, put.request());
       case Command.DeleteRange deletion -> deleteRange(state, caller, deletion.request());
       case Command.Txn txn -> txn(state, caller, txn.request());
-      case Command.Compact _, Command.Downgrade _, Command.Defragment _ ->
-          state.requireRoot(caller);
+      case Command.Compact _, Command.Downgrade _ -> state.requireRoot(caller);
       case Command.Alarm alarm -> alarm(state, caller, alarm.request());
       case Command.LeaseGrant _ -> state.requireUser(caller);
       case Command.LeaseRevoke revoke -> leaseKeys(state, caller, revoke.request().getID());
@@ -50,12 +49,7 @@ final class CommandAccess {
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
       case Command.Auth<?> _ -> {} // has rules of its own
-      case Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.Sync _,
-          Command.Prune _,
-          Command.ExpireHistory _ ->
-          state.requireRoot(caller);
+      case Command.ExpireLeases _, Command.BeginTerm _ -> state.requireRoot(caller);
     }
   }
 

@@ -33,7 +33,7 @@ public final class PendingBatch implements ReadView, AutoCloseable {
   private final MetaState metaState;
   private final Lessor leases;
   private final AuthStore auth;
-  private final AnswerRows rows;
+  private final ResponseRows rows;
   private final Head head;
   private final List<Change> changes = new ArrayList<>();
   private final Map<MetaKey, MetaRow> meta = new LinkedHashMap<>();
@@ -49,7 +49,7 @@ public final class PendingBatch implements ReadView, AutoCloseable {
     this.metaState = metaState;
     this.leases = metaState.leases();
     this.auth = metaState.auth();
-    this.rows = new AnswerRows(values, () -> {});
+    this.rows = new ResponseRows(values, () -> {});
     this.head = head;
     this.revision = head.revision();
     this.compactRevision = head.compactRevision();
@@ -199,7 +199,7 @@ public final class PendingBatch implements ReadView, AutoCloseable {
    *
    * @throws LogException.Conflict if a row is gone, which happens only if another instance
    *     compacted
-   * @throws AnswerRows.NoMemory after which the batch must be rolled back
+   * @throws ResponseRows.NoMemory after which the batch must be rolled back
    */
   @Override
   public @Nullable KeyValue[] values(long[] ids) throws LogException {

@@ -13,7 +13,9 @@ import dev.rowan.store.cluster.Origin;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
+import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,7 @@ public final class StoreState {
   private final long newestTerm;
   private final @Nullable Origin origin;
   private volatile Head head;
+  private CommitListener listener = (_, _) -> {};
 
   private StoreState(ValueCache values, Loader loaded, Head head) {
     this.index = loaded.index;
@@ -120,8 +123,22 @@ public final class StoreState {
     meta.rollback();
   }
 
-  /** Publishes the index, and with it all changes so far, at a head. */
-  public void publish(Head newest) {
+  /** Sets who receives what is published. Called before the first commit. */
+  public void publishTo(CommitListener receiver) {
+    listener = receiver;
+  }
+
+  /**
+   * Publishes durable changes that the index and the meta state hold already: first to the value
+   * cache, then to readers of the index, and last to the listener, which feeds the watchers.
+   */
+  public void publish(Head newest, List<Change> changes) {
+    changes.forEach(values::add);
+    publish(newest);
+    listener.committed(index.view(), changes);
+  }
+
+  private void publish(Head newest) {
     head = newest;
     index.publish(newest.revision(), newest.compactRevision(), newest.position());
   }
@@ -130,6 +147,7 @@ public final class StoreState {
   public void replaceBy(KeyIndex loaded, Head newest) {
     index.replaceBy(loaded);
     head = newest;
+    listener.reloaded(index.view());
   }
 
   /** Forgets pruned keys that have no revision left. */
@@ -140,7 +158,33 @@ public final class StoreState {
     publish(head);
   }
 
-  /** Leases that have not ended; for metrics. */
+  /** Exports the revisions, the keys, the leases and the cache. Called once. */
+  public void register(Registrar register) {
+    KeyRange all = KeyRange.all();
+    register.gauge(
+        "Live keys.",
+        () -> index.view().count(all.from(), all.to()),
+        "rowan_index_keys",
+        "etcd_debugging_mvcc_keys_total");
+    register.gauge(
+        "Newest revision.",
+        () -> index.view().revision(),
+        "rowan_revision",
+        "etcd_debugging_mvcc_current_revision");
+    register.gauge(
+        "Revision of the last compaction.",
+        () -> index.view().compactRevision(),
+        "rowan_compact_revision",
+        "etcd_debugging_mvcc_compact_revision");
+    register.gauge("Active leases.", this::leases, "rowan_leases");
+    register.gauge(
+        "The revision of users, roles and permissions.",
+        () -> meta.auth().current().revision(),
+        "etcd_debugging_auth_revision");
+    values.register(register);
+  }
+
+  /** Leases that have not ended. Other threads may see the number of a moment ago. */
   public int leases() {
     return meta.leases().size();
   }

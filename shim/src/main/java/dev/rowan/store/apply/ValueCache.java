@@ -6,8 +6,11 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,11 +20,6 @@ import org.jspecify.annotations.Nullable;
  * Any thread.
  */
 public final class ValueCache {
-  /**
-   * Bytes of values in memory: enough for the working set of a cluster of some hundred nodes. A
-   * value that isn't there costs a read of some microseconds.
-   */
-  private static final long BYTES_MAX = 128L << 20;
 
   /**
    * Bytes that a cached row takes in addition to its key and value: message, byte strings, cache
@@ -39,13 +37,23 @@ public final class ValueCache {
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
 
-  /** Caches up to {@value #BYTES_MAX} bytes, or a quarter of the heap if that is less. */
-  public ValueCache(RevisionLog log) {
-    this(log, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / 4));
+  /** Bytes of all responses that are being made from these values. */
+  final AtomicLong responseBytes = new AtomicLong();
+
+  final long responseBytesMax;
+
+  public ValueCache(RevisionLog log, MemoryBudget memory) {
+    this(log, memory.cacheBytes(), memory.responseBytes());
   }
 
+  /** A cache of a command, whose responses may use the whole budget. */
   public ValueCache(RevisionLog log, long cacheBytes) {
+    this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes());
+  }
+
+  private ValueCache(RevisionLog log, long cacheBytes, long responseBytesMax) {
     this.log = log;
+    this.responseBytesMax = responseBytesMax;
     long recentBytes = cacheBytes / RECENT_SHARE;
     this.recent = new RecentValues(recentBytes, ValueCache::weight);
     this.newest =
@@ -158,5 +166,12 @@ public final class ValueCache {
   public long bytes() {
     long bytes = newest.policy().eviction().orElseThrow().weightedSize().orElse(0);
     return bytes + recent.bytes();
+  }
+
+  void register(Registrar register) {
+    register.counter("Values found in memory.", this::hits, "rowan_value_cache_hits_total");
+    register.counter(
+        "Values read from the database.", this::misses, "rowan_value_cache_misses_total");
+    register.gauge("Bytes of values in memory.", this::bytes, "rowan_value_cache_bytes");
   }
 }

@@ -1,5 +1,7 @@
 package dev.rowan.store.cluster;
 
+import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.telemetry.metrics.Registrar;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -24,6 +26,34 @@ public interface Leadership {
    *     dev.rowan.base.etcd.EtcdException} to answer
    */
   CompletableFuture<Void> moveTo(long memberId);
+
+  /** Exports who leads, and which changes are committed and applied. Called once. */
+  default void register(Metrics metrics) {
+    metrics.leaderKnown(() -> place().leaderKnown());
+    Registrar register = metrics.register();
+    register.gauge(
+        "1 if this member is the leader, else 0.", () -> leads() ? 1 : 0, "etcd_server_is_leader");
+    register.gauge(
+        "1 if this member is a learner, else 0.",
+        () -> place().learner() ? 1 : 0,
+        "etcd_server_is_learner");
+    register.counter(
+        "Changes of the leader.",
+        () -> seen().leaderChanges(),
+        "etcd_server_leader_changes_seen_total");
+    register.gauge(
+        "Learners promoted while this member was the leader.",
+        () -> seen().promotions(),
+        "etcd_server_learner_promote_successes");
+    register.gauge(
+        "Newest committed batch in the log.",
+        () -> place().index(),
+        "etcd_server_proposals_committed_total");
+    register.gauge(
+        "Newest batch in the log that this member has applied.",
+        () -> place().appliedIndex(),
+        "etcd_server_proposals_applied_total");
+  }
 
   /**
    * The progress of a member.

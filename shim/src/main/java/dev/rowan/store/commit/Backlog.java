@@ -6,54 +6,105 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that wait for the {@link Sequencer}, in order. Any thread adds, one takes. */
+/**
+ * The work that waits for the {@link Sequencer}, in order. Any thread adds, and the sequencer
+ * takes.
+ *
+ * <p>A batch may wait until the clients that were just answered have sent their next requests.
+ * PostgreSQL has commit_delay for this; here the delay follows from measurement.
+ *
+ * <pre>
+ * 64 clients, one request each at a time; an append costs 3 ms, however much is in it
+ * without   32 are appended while 32 wait, then the others: two halves that keep taking turns
+ * with      the 32 that wait give those that were answered the time to come back: 64 an append
+ * </pre>
+ *
+ * <p>There is no delay if no command queued during the last append, as with few clients, or if the
+ * last delay brought nothing.
+ */
 final class Backlog {
   /** Commands that wait at most; etcd refuses at a backlog of 5,000 too (C-10). */
   private static final int COMMANDS_MAX = 10_000;
 
-  /** Bytes that wait at most: 40 requests of the greatest size that a client may send. */
-  private static final long BYTES_MAX = 64L << 20;
-
   /** Commands in a batch at most: keeps a commit, and so everybody's wait, to some milliseconds. */
   private static final int BATCH_COMMANDS_MAX = 1_000;
 
-  private final ArrayBlockingQueue<QueuedCommand<?>> queue = new ArrayBlockingQueue<>(COMMANDS_MAX);
-  private final AtomicLong bytes = new AtomicLong();
+  private static final Duration DELAY_MAX = Duration.ofMillis(4);
+  private static final long DELAY_STEP_NANOS = 100_000;
 
-  /** Adds a command. Returns false if there is no room. */
-  boolean offer(QueuedCommand<?> queued) {
-    long size = queued.command().sizeBytes();
-    if (bytes.get() + size > BYTES_MAX || !queue.offer(queued)) {
+  /** The part of the answered clients for which a batch waits. */
+  private static final double AWAITED_SHARE = 0.9;
+
+  /** Batches that are appended without a delay after a delay brought nothing. */
+  private static final int UNDELAYED_BATCHES = 32;
+
+  private final ArrayBlockingQueue<Queued> queue = new ArrayBlockingQueue<>(COMMANDS_MAX);
+  private final AtomicLong bytes = new AtomicLong();
+  private final long bytesMax;
+
+  // Used by the sequencer's thread.
+  private int wanted;
+  private long delayNanos;
+  private int undelayed;
+
+  Backlog(long bytesMax) {
+    this.bytesMax = bytesMax;
+  }
+
+  /** Adds work. Returns false if there is no room. */
+  boolean offer(Queued queued) {
+    long size = queued.sizeBytes();
+    long waiting = bytes.get();
+    if ((waiting > 0 && waiting + size > bytesMax) || !queue.offer(queued)) {
       return false;
     }
     bytes.addAndGet(size);
     return true;
   }
 
-  /** Removes a command. Returns false if it was taken already. */
-  boolean remove(QueuedCommand<?> queued) {
+  /** Removes work. Returns false if it was taken already. */
+  boolean remove(Queued queued) {
     return queue.remove(queued);
   }
 
-  /** Waits for a command; null if none comes in time. It counts as waiting until it is gathered. */
-  @Nullable QueuedCommand<?> poll(Duration atMost) throws InterruptedException {
+  /** Waits for work; null if none comes in time. It counts as waiting until it is gathered. */
+  @Nullable Queued poll(Duration atMost) throws InterruptedException {
     return queue.poll(atMost.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** As {@link #poll}, without a time limit. */
+  Queued take() throws InterruptedException {
+    return queue.take();
+  }
+
+  /** Waits for more commands after the first, at most half as long as the last batch took. */
+  void awaitMore() {
+    if (wanted == 0) {
+      return;
+    }
+    long end = System.nanoTime() + delayNanos;
+    while (size() < wanted && System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(this, DELAY_STEP_NANOS);
+    }
+    if (size() < wanted / 2) {
+      undelayed = UNDELAYED_BATCHES;
+    }
+  }
+
   /**
-   * Takes the commands for a batch, except those that are answered already.
+   * Takes the work for a batch, except what is answered already.
    *
-   * @param first the command that {@link #poll} returned; null for none
+   * @param first the work that {@link #poll} returned; null for none
    */
-  List<QueuedCommand<?>> gather(@Nullable QueuedCommand<?> first) {
-    List<QueuedCommand<?>> batch = new ArrayList<>();
+  List<Queued> gather(@Nullable Queued first) {
+    List<Queued> batch = new ArrayList<>();
     long gathered = 0;
-    QueuedCommand<?> next = first == null ? queue.poll() : first;
+    Queued next = first == null ? queue.poll() : first;
     while (next != null) {
-      int size = next.command().sizeBytes();
+      int size = next.sizeBytes();
       bytes.addAndGet(-size);
       gathered += size;
       if (!next.closed()) {
@@ -67,15 +118,32 @@ final class Backlog {
     return batch;
   }
 
-  /** Takes all commands. */
-  List<QueuedCommand<?>> drain() {
-    List<QueuedCommand<?>> left = new ArrayList<>();
+  /**
+   * Sets the next delay, once a batch's commands are answered.
+   *
+   * @param nanos duration of the commit
+   */
+  void committed(int commands, long nanos) {
+    int waiting = size();
+    undelayed = Math.max(0, undelayed - 1);
+    wanted = waiting == 0 || undelayed > 0 ? 0 : waiting - 1 + (int) (commands * AWAITED_SHARE);
+    delayNanos = Math.min(DELAY_MAX.toNanos(), nanos / 2);
+  }
+
+  /** The number of commands that should be queued behind the first one; 0 for any. */
+  int wanted() {
+    return wanted;
+  }
+
+  /** Takes all work. */
+  List<Queued> drain() {
+    List<Queued> left = new ArrayList<>();
     queue.drainTo(left);
     return left;
   }
 
-  void forEach(Consumer<QueuedCommand<?>> action) {
-    queue.forEach(action);
+  List<Queued> waiting() {
+    return List.copyOf(queue);
   }
 
   int size() {

@@ -1,24 +1,22 @@
 package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
-import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.rowan.proto.etcdserverpb.TxnResponse;
-import dev.rowan.store.apply.AnswerRows;
 import dev.rowan.store.apply.Applier;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.PendingBatch;
+import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.telemetry.metrics.Metrics;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -36,40 +34,49 @@ final class BatchCommit {
   /** Bytes of requests, or of rows, in a batch at most; a single larger one makes its own. */
   static final long BATCH_BYTES_MAX = 4L << 20;
 
+  /** Pause before a database that failed is asked again. */
+  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
+
   private final RevisionLog revisionLog;
   private final StoreState state;
-  private final Publisher publisher;
   private final LogReader reader;
-  private final Turns turns;
-  private final BatchAppend appends;
   private final LeaseGrace grace;
   private final Identity identity;
   private final Metrics metrics;
-  private final CommitClock clock;
+  private final CommitClock clock = new CommitClock(System::currentTimeMillis, System::nanoTime);
+  private final OutageLog outage = new OutageLog("writes", System::nanoTime);
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
+  private volatile boolean stopping;
 
   BatchCommit(
       RevisionLog revisionLog,
       StoreState state,
-      Publisher publisher,
       LogReader reader,
-      Turns turns,
-      BatchAppend appends,
       LeaseGrace grace,
       Identity identity,
-      Metrics metrics,
-      CommitClock clock) {
+      Metrics metrics) {
     this.revisionLog = revisionLog;
     this.state = state;
-    this.publisher = publisher;
     this.reader = reader;
-    this.turns = turns;
-    this.appends = appends;
     this.grace = grace;
     this.identity = identity;
     this.metrics = metrics;
-    this.clock = clock;
+  }
+
+  /** Gives batches their times, which a history needs. */
+  void storeTimes() {
+    clock.switchOn();
+  }
+
+  /** Logs outages of the database for writes. */
+  OutageLog outage() {
+    return outage;
+  }
+
+  /** From now on, a database that failed is not asked again. Any thread. */
+  void stopRetrying() {
+    stopping = true;
   }
 
   /** Sets who takes commands that another instance has to append. */
@@ -83,7 +90,7 @@ final class BatchCommit {
     boolean oneByOne = false;
     while (!batch.isEmpty()) {
       try {
-        turns.catchUp();
+        reader.readTurn();
         if (overtaken) {
           reader.sync(true);
           overtaken = false;
@@ -91,7 +98,9 @@ final class BatchCommit {
         attempt(batch, oneByOne);
       } catch (LogException.Conflict | LogException.Pruned e) {
         overtaken = true;
-        giveWay();
+        state.rollback();
+        reader.noteContention();
+        metrics.commitConflicted();
       } catch (LogException.Full e) {
         refuseForSpace(batch, e);
       } catch (LogException.Refused e) {
@@ -100,13 +109,6 @@ final class BatchCommit {
         awaitLog(batch, e);
       }
     }
-  }
-
-  /** Another instance was first. */
-  private void giveWay() {
-    state.rollback();
-    turns.contended();
-    metrics.commitConflicted();
   }
 
   /** Refuses the writes of a batch. If it has none, refuses its renewals, which need space too. */
@@ -127,7 +129,7 @@ final class BatchCommit {
   private void noSpace(LogException.Full e) {
     foundNoSpace.set(true);
     grace.failed();
-    appends.outage().failed(e);
+    outage.failed(e);
   }
 
   /** Refuses the commands that match. Returns false if there are none. */
@@ -157,14 +159,14 @@ final class BatchCommit {
   }
 
   /**
-   * Pauses after a query without an answer: {@link BatchAppend} finds out the outcome of appends.
-   * Drops the commands for which no client waits any more.
+   * Pauses after a query without an answer: {@link #appendUntilKnown} finds out the outcome of
+   * appends. Drops the commands for which no client waits any more.
    */
   private void awaitLog(List<QueuedCommand<?>> batch, LogException e) throws InterruptedException {
     state.rollback();
     forwarding.takeBack(batch);
     if (!batch.isEmpty()) {
-      appends.unavailable(e);
+      pauseAfter(e);
       batch.removeIf(QueuedCommand::closed);
     }
   }
@@ -176,52 +178,22 @@ final class BatchCommit {
    */
   private void attempt(List<QueuedCommand<?>> batch, boolean one)
       throws LogException, InterruptedException {
-    grace.excuse();
+    grace.extendLeases();
     try (PendingBatch pending = state.newBatch()) {
-      List<Object> outcomes = apply(one ? batch.subList(0, 1) : batch, pending);
-      if (outcomes != null) {
-        finish(pending, batch.subList(0, outcomes.size()), outcomes);
+      Applier applier = new Applier(pending, identity, revisionLog.shared());
+      List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
+      if (responses == null) {
+        return;
       }
-    }
-  }
-
-  /** Appends a batch and answers its commands, which leave the list. */
-  private void finish(PendingBatch pending, List<QueuedCommand<?>> applied, List<Object> outcomes)
-      throws LogException, InterruptedException {
-    if (!pending.isEmpty()) {
-      append(pending, applied);
-    } else if (!grace.lasts() || !outageEnds(pending, applied)) {
-      proveCurrent(applied);
-      state.meta().commit();
-    }
-    for (int i = 0; i < outcomes.size(); i++) {
-      count(applied.get(i).command(), outcomes.get(i));
-      applied.get(i).answer(outcomes.get(i));
-    }
-    applied.clear();
-  }
-
-  private void append(PendingBatch pending, List<QueuedCommand<?>> applied)
-      throws LogException, InterruptedException {
-    long time = pending.changes().isEmpty() ? 0 : clock.next();
-    Batch rows = pending.batch(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), time);
-    appends.append(rows, applied);
-    clock.stored(time);
-    publisher.publish(pending, rows);
-  }
-
-  /**
-   * Appends a batch without changes, because only an append shows that an outage is over. Returns
-   * false if the disk is still full. Reads continue then.
-   */
-  private boolean outageEnds(PendingBatch pending, List<QueuedCommand<?>> applied)
-      throws LogException, InterruptedException {
-    try {
-      append(pending, applied);
-      return true;
-    } catch (LogException.Full e) {
-      noSpace(e);
-      return false;
+      List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
+      if (pending.isEmpty()) {
+        commitWithoutChanges(pending, applied);
+      } else {
+        append(pending, applied);
+      }
+      applier.count(metrics);
+      responses.forEach(Runnable::run);
+      applied.clear();
     }
   }
 
@@ -229,23 +201,20 @@ final class BatchCommit {
    * Applies commands until the pending batch is as large as a transaction may be, or compacts: the
    * listener of commits has to see each compaction (M-5).
    *
-   * @return their outcomes; null if the batch lost a command that failed halfway, and the others
-   *     are to be applied again
+   * @return what responds to each of them; null if the batch lost a command that failed halfway,
+   *     and the others are to be applied again
    */
-  private @Nullable List<Object> apply(List<QueuedCommand<?>> batch, PendingBatch pending)
-      throws LogException {
-    Applier applier = new Applier(pending, identity, revisionLog.shared());
-    List<Object> outcomes = new ArrayList<>(batch.size());
+  private @Nullable List<Runnable> apply(
+      List<QueuedCommand<?>> batch, Applier applier, PendingBatch pending) throws LogException {
+    List<Runnable> responses = new ArrayList<>(batch.size());
     for (QueuedCommand<?> queued : batch) {
       if (pending.bytes() > BATCH_BYTES_MAX
           || pending.compactRevision() > state.head().compactRevision()) {
         break;
       }
       try {
-        outcomes.add(applier.apply(queued.command(), queued.caller()));
-      } catch (EtcdException refusal) {
-        outcomes.add(refusal);
-      } catch (AnswerRows.NoMemory e) {
+        responses.add(queued.apply(applier));
+      } catch (ResponseRows.NoMemory e) {
         log.atWarn()
             .addKeyValue("error", e.getStatus().getDescription())
             .log("refused a write whose answer needs too much memory");
@@ -260,7 +229,121 @@ final class BatchCommit {
         return null;
       }
     }
-    return outcomes;
+    return responses;
+  }
+
+  /** Appends a batch and publishes it. */
+  private void append(PendingBatch pending, List<QueuedCommand<?>> applied)
+      throws LogException, InterruptedException {
+    long time = pending.changes().isEmpty() ? 0 : clock.next();
+    Batch batch = pending.batch(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), time);
+    long started = System.nanoTime();
+    appendUntilKnown(batch, applied);
+    outage.over();
+    grace.committed();
+    metrics.committed(System.nanoTime() - started, applied.size(), batch.rows().size());
+    clock.stored(time);
+    state.meta().commit();
+    Head before = state.head();
+    state.publish(
+        new Head(
+            before.position() + 1,
+            batch.revision(),
+            batch.compactRevision(),
+            batch.token(),
+            before.clusterId()),
+        pending.changes());
+  }
+
+  /**
+   * Appends a batch. If the connection is lost during the commit, the same batch is appended again:
+   * its token and the head's position tell whether it is in the log.
+   *
+   * @param waiting the batch's commands. They are answered and removed if the outcome can't be
+   *     found out
+   */
+  private void appendUntilKnown(Batch batch, List<QueuedCommand<?>> waiting)
+      throws LogException, InterruptedException {
+    boolean unknown = false;
+    while (true) {
+      try {
+        revisionLog.append(batch);
+        return;
+      } catch (LogException.UnknownOutcome e) {
+        unknown = true;
+        awaitRetry(e, waiting);
+      } catch (LogException.Unavailable | LogException.Full e) {
+        if (!unknown) {
+          throw e;
+        }
+        awaitRetry(e, waiting);
+      } catch (LogException.Conflict | LogException.Pruned e) {
+        if (unknown) {
+          outcomeLost(waiting);
+        }
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Waits before a batch of unknown outcome is appended again, as long as a client waits for it. If
+   * no client does, it may still be in the log: the next batch then finds it as if another instance
+   * had written it.
+   */
+  private void awaitRetry(LogException e, List<QueuedCommand<?>> waiting)
+      throws LogException.Unavailable, InterruptedException {
+    pauseAfter(e);
+    if (waiting.stream().allMatch(QueuedCommand::closed)) {
+      throw new LogException.Unavailable("a batch whose outcome nobody waits for any more", e);
+    }
+  }
+
+  /** Other instances have written since, so the token no longer shows the outcome (T-9). */
+  private static void outcomeLost(List<QueuedCommand<?>> waiting) {
+    log.atWarn()
+        .addKeyValue("requests", waiting.size())
+        .log("the connection was lost during a commit and its outcome cannot be found out");
+    QueuedCommand.failAll(waiting, EtcdError.TIMED_OUT);
+    waiting.clear();
+  }
+
+  /** Notes that the database failed, and pauses before the next attempt. */
+  private void pauseAfter(LogException e) throws InterruptedException {
+    metrics.commitFailed();
+    outage.failed(e);
+    grace.failed();
+    if (stopping) {
+      throw new InterruptedException();
+    }
+    TimeUnit.MILLISECONDS.sleep(RETRY_AFTER.toMillis());
+  }
+
+  private void commitWithoutChanges(PendingBatch pending, List<QueuedCommand<?>> applied)
+      throws LogException, InterruptedException {
+    if (grace.inOutage()) {
+      boolean appended = tryEmptyAppend(pending, applied);
+      if (appended) {
+        return;
+      }
+    }
+    proveCurrent(applied);
+    state.meta().commit();
+  }
+
+  /**
+   * Appends a batch without changes, because only an append shows that an outage is over. Returns
+   * false if the disk is still full. Reads continue then.
+   */
+  private boolean tryEmptyAppend(PendingBatch pending, List<QueuedCommand<?>> applied)
+      throws LogException, InterruptedException {
+    try {
+      append(pending, applied);
+      return true;
+    } catch (LogException.Full e) {
+      noSpace(e);
+      return false;
+    }
   }
 
   /** Refuses a command that failed halfway, so that the others can go on without it. */
@@ -282,27 +365,5 @@ final class BatchCommit {
   /** Whether a log has left a head: another instance appended, or the database went backwards. */
   static boolean moved(Head from, Head to) {
     return from.position() != to.position() || from.token() != to.token();
-  }
-
-  private void count(Command<?> command, Object outcome) {
-    if (outcome instanceof EtcdException) {
-      return;
-    }
-    switch (command) {
-      case Command.Txn _ -> {
-        if (((TxnResponse) outcome).getResponsesCount() > 1) {
-          metrics.multiOpTxn();
-        }
-      }
-      case Command.LeaseGrant _ -> metrics.leaseGranted(((LeaseGrantResponse) outcome).getTTL());
-      case Command.LeaseKeepAlive _ -> {
-        if (((LeaseKeepAliveResponse) outcome).getTTL() > 0) {
-          metrics.leaseRenewed();
-        }
-      }
-      case Command.LeaseRevoke _ -> metrics.leaseRevoked();
-      case Command.ExpireLeases _ -> metrics.leasesExpired((Integer) outcome);
-      default -> {}
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.store.host.Deadlines;
 import java.util.List;
 
 /**
@@ -27,7 +28,14 @@ public interface Forwarding {
         public void published(long position) {}
 
         @Override
-        public void refuseLate(long nowNanos) {}
+        public long refuseLate(long nowNanos) {
+          return Deadlines.NONE;
+        }
+
+        @Override
+        public int waiting() {
+          return 0;
+        }
 
         @Override
         public void close() {}
@@ -52,8 +60,11 @@ public interface Forwarding {
   /** The index is published at a position of the log. On the sequencer's thread. */
   void published(long position);
 
-  /** Refuses expired commands. The timer calls it every 100 ms. */
-  void refuseLate(long nowNanos);
+  /** Refuses expired commands, as {@link Deadlines.Calls}. */
+  long refuseLate(long nowNanos);
+
+  /** Commands that were accepted and aren't answered yet. */
+  int waiting();
 
   /** Answers "server stopped" to all accepted commands, and declines new ones. */
   void close();

@@ -19,39 +19,46 @@ public final class LeaseExpiry {
   private static final Duration FOLLOWER_DELAY = Duration.ofSeconds(2);
 
   private final Leadership leadership;
-  private final @Nullable LongSupplier quorumTerm;
+  private final @Nullable LongSupplier electedTerm;
   private final Consumer<Command<?>> submit;
 
-  /** The quorum's term in which this member last led. */
+  /** The term in which this member last led. */
   private long ledTerm = -1;
 
   /**
    * Revokes leases of one instance.
    *
-   * @param quorumTerm the quorum's current term; null without a quorum
+   * @param electedTerm the current term if the leader is elected and alone appends; null if all
+   *     instances append
    * @param submit submits a command whose answer nobody waits for
    */
   public LeaseExpiry(
-      Leadership leadership, @Nullable LongSupplier quorumTerm, Consumer<Command<?>> submit) {
+      Leadership leadership, @Nullable LongSupplier electedTerm, Consumer<Command<?>> submit) {
     this.leadership = leadership;
-    this.quorumTerm = quorumTerm;
+    this.electedTerm = electedTerm;
     this.submit = submit;
   }
 
   /**
    * Checks once. Over a shared database, an instance that doesn't lead revokes a lease only if the
-   * leader hasn't. In a quorum, only the leader does.
+   * leader hasn't. If the leader is elected, only the leader does.
+   *
+   * @param leases whether the store has any. Without them, the sequencer need not wake up
    */
-  public void expire() {
+  public void expire(boolean leases) {
     boolean leads = leadership.leads();
-    if (quorumTerm == null) {
+    if (electedTerm == null) {
       Duration overdue = leads ? Duration.ZERO : FOLLOWER_DELAY;
-      submit.accept(new Command.ExpireLeases(LEASES_MAX, overdue));
+      if (leases) {
+        submit.accept(new Command.ExpireLeases(LEASES_MAX, overdue));
+      }
     } else if (leads) {
-      long term = quorumTerm.getAsLong();
-      boolean anew = term != ledTerm;
+      long term = electedTerm.getAsLong();
+      boolean newLeader = term != ledTerm;
       ledTerm = term;
-      submit.accept(new Command.ExpireLeases(LEASES_MAX, Duration.ZERO, anew));
+      if (leases || newLeader) {
+        submit.accept(new Command.ExpireLeases(LEASES_MAX, Duration.ZERO, newLeader));
+      }
     }
   }
 }

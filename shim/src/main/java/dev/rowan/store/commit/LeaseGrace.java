@@ -5,8 +5,8 @@ import java.time.Duration;
 
 /**
  * Gives leases more time for outages. While nothing can be committed, no lease can be renewed, so
- * the holder isn't to blame (L-8). Runs on the sequencer's thread, except {@link #asked} and {@link
- * #heard}.
+ * the holder isn't to blame (L-8). Runs on the sequencer's thread, except {@link #headRequested}
+ * and {@link #headReceived}.
  *
  * <p>An outage begins with the work during which the log failed or didn't answer. It lasts until an
  * append succeeds. An instance that writes nothing notices an outage when the log doesn't answer
@@ -28,13 +28,13 @@ final class LeaseGrace {
   private long workNanos = System.nanoTime();
 
   /** Start of the outage; 0 if there is none. */
-  private long sinceNanos;
+  private long outageNanos;
 
   /** When the log was asked for its head without an answer so far; 0 if it has answered. */
   private volatile long silentSinceNanos;
 
   /** The time up to which leases were extended. */
-  private long excusedUntilNanos = System.nanoTime();
+  private long extendedUntilNanos = System.nanoTime();
 
   LeaseGrace(Lessor leases) {
     this.leases = leases;
@@ -53,20 +53,20 @@ final class LeaseGrace {
    * Whether an outage lasts until an append succeeds. The log's silence alone ends with its next
    * answer.
    */
-  boolean lasts() {
-    return sinceNanos != 0;
+  boolean inOutage() {
+    return outageNanos != 0;
   }
 
   /** An append failed. */
   void failed() {
-    since(workNanos);
+    beginOutage(workNanos);
   }
 
   /** An append succeeded. */
   void committed() {
-    excuse();
-    sinceNanos = 0;
-    heard();
+    extendLeases();
+    outageNanos = 0;
+    headReceived();
     workNanos = System.nanoTime();
   }
 
@@ -75,18 +75,18 @@ final class LeaseGrace {
    * by one when it appends again: by then, the first step is to give each lease its whole time.
    */
   void notAppending() {
-    sinceNanos = 0;
+    outageNanos = 0;
   }
 
-  /** The log is asked for its head. {@link #heard} follows when it answers. */
-  void asked() {
+  /** The log is asked for its head. {@link #headReceived} follows when it answers. */
+  void headRequested() {
     if (silentSinceNanos == 0) {
       silentSinceNanos = System.nanoTime();
     }
   }
 
   /** The log has answered or sent a notification. */
-  void heard() {
+  void headReceived() {
     silentSinceNanos = 0;
   }
 
@@ -103,27 +103,31 @@ final class LeaseGrace {
    *
    * <p>Time by which leases were extended before doesn't count again.
    */
-  void excuse() {
+  void extendLeases() {
     long now = System.nanoTime();
     noticeLongWork(now);
     long silent = silentSinceNanos;
     boolean silence = silent != 0 && now - silent > STALLED.toNanos();
-    long since = sinceNanos == 0 && silence ? silent : sinceNanos;
+    long since = outageNanos == 0 && silence ? silent : outageNanos;
     if (since != 0) {
-      leases.extendAll(now - (excusedUntilNanos - since > 0 ? excusedUntilNanos : since));
-      excusedUntilNanos = now;
+      leases.extendAll(now - later(since, extendedUntilNanos));
+      extendedUntilNanos = now;
     }
   }
 
   private void noticeLongWork(long now) {
     if (now - workNanos > STALLED.toNanos()) {
-      since(workNanos);
+      beginOutage(workNanos);
     }
   }
 
-  private void since(long nanos) {
-    if (sinceNanos == 0 || nanos - sinceNanos < 0) {
-      sinceNanos = nanos;
+  private static long later(long oneNanos, long otherNanos) {
+    return otherNanos - oneNanos > 0 ? otherNanos : oneNanos;
+  }
+
+  private void beginOutage(long nanos) {
+    if (outageNanos == 0 || nanos - outageNanos < 0) {
+      outageNanos = nanos;
     }
   }
 }

@@ -3,7 +3,7 @@ package dev.rowan.store.commit;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,23 +37,20 @@ public final class LogPoller implements AutoCloseable {
   private final Consumer<Throwable> fatal;
   private final Thread thread;
   private long foundNanos = System.nanoTime();
-  private long toldNanos = System.nanoTime() - PAUSE_MAX.toNanos();
-  private volatile long told;
+  private long notifiedNanos = System.nanoTime() - PAUSE_MAX.toNanos();
+  private volatile long notified;
   private final AtomicBoolean following = new AtomicBoolean();
   private volatile boolean stopping;
 
   /**
-   * Makes a poller that is not started yet.
-   *
-   * @param fatal ends the process after a defect, because watchers would get no events
+   * Makes a poller that is not started yet. A defect fails the store: watchers would get no events.
    */
-  public LogPoller(
-      RevisionLog revisionLog, KeyIndex index, Sequencer sequencer, Consumer<Throwable> fatal) {
+  public LogPoller(RevisionLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
     this.revisionLog = revisionLog;
     this.index = index;
     this.sequencer = sequencer;
-    this.fatal = fatal;
-    this.thread = Thread.ofPlatform().name("rowan-poller").unstarted(this::run);
+    this.fatal = host.failed();
+    this.thread = host.named("rowan-poller", this::run);
   }
 
   public void start() {
@@ -66,12 +63,12 @@ public final class LogPoller implements AutoCloseable {
     try {
       while (!stopping) {
         long position = revisionLog.awaitAppend(pause(System.nanoTime() - foundNanos));
-        if (position == RevisionLog.NOTHING_TOLD) {
+        if (position == RevisionLog.NO_NOTIFICATION) {
           ask();
         } else {
-          sequencer.grace().heard();
-          toldNanos = System.nanoTime();
-          told = position;
+          sequencer.grace().headReceived();
+          notifiedNanos = System.nanoTime();
+          notified = position;
           follow();
         }
       }
@@ -80,7 +77,6 @@ public final class LogPoller implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       if (!stopping) {
         fatal.accept(e);
-        throw e;
       }
     }
   }
@@ -93,14 +89,14 @@ public final class LogPoller implements AutoCloseable {
 
   private void ask() {
     try {
-      sequencer.grace().asked();
+      sequencer.grace().headRequested();
       long position = positionToReach(sequencer.head(), revisionLog.head());
-      sequencer.grace().heard();
+      sequencer.grace().headReceived();
       if (position > index.view().position()) {
         // The index shows success, and the next question follows a failure.
-        var _ = sequencer.submit(new Command.Sync(position, true));
+        var _ = sequencer.sync(position, true);
         long now = System.nanoTime();
-        if (now - toldNanos > PAUSE_MAX.toNanos()) {
+        if (now - notifiedNanos > PAUSE_MAX.toNanos()) {
           // While notifications come, there is no reason to ask more often.
           foundNanos = now;
         }
@@ -115,16 +111,16 @@ public final class LogPoller implements AutoCloseable {
    * ends. Anybody may notify, so a position is only a hint.
    */
   private void follow() {
-    long position = told;
+    long position = notified;
     if (position <= index.view().position() || !following.compareAndSet(false, true)) {
       return;
     }
     var _ =
         sequencer
-            .submit(new Command.Sync(position, false))
+            .sync(position, false)
             .whenComplete((reached, refusal) -> {
               following.set(false);
-              if (refusal == null && told != position) {
+              if (refusal == null && notified != position) {
                 follow();
               }
             });

@@ -8,31 +8,70 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.KeyEntry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads what other instances appended to the log. Runs on the sequencer's thread, and may block.
+ * Reads what other instances appended to the log, and takes turns with those that write at the same
+ * time. Without turns, an overtaken batch is applied for nothing, and the instance that was first
+ * is first again. Runs on the sequencer's thread, and may block.
  */
 final class LogReader {
   private static final Logger log = LoggerFactory.getLogger(LogReader.class);
 
   /** Rows in one page of other instances' changes. */
-  static final int SYNC_ROWS_MAX = 10_000;
+  private static final int SYNC_ROWS_MAX = 10_000;
+
+  /** Time after another instance's append during which appends go by turns. */
+  private static final Duration CONTENDED = Duration.ofSeconds(1);
 
   private final RevisionLog revisionLog;
   private final StoreState state;
-  private final Publisher publisher;
 
   /** Rows with a lease whose lease comes with a later page. */
   private final List<LogRow> unattached = new ArrayList<>();
 
-  LogReader(RevisionLog revisionLog, StoreState state, Publisher publisher) {
+  /** When another instance's append was last noticed. */
+  private long contendedNanos = System.nanoTime() - CONTENDED.toNanos() - 1;
+
+  /** What the others appended before this instance's turn; null once it is read. */
+  private RevisionLog.@Nullable Changes unread;
+
+  LogReader(RevisionLog revisionLog, StoreState state) {
     this.revisionLog = revisionLog;
     this.state = state;
-    this.publisher = publisher;
+  }
+
+  /** Notes that another instance appends too. */
+  void noteContention() {
+    contendedNanos = System.nanoTime();
+  }
+
+  /** Takes the turn if other instances append too. Returns whether {@link #endTurn} must follow. */
+  boolean takeTurn() {
+    if (System.nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
+      unread = revisionLog.takeTurn(state.head(), SYNC_ROWS_MAX);
+    }
+    return unread != null;
+  }
+
+  /** Reads what the others appended before this turn. */
+  void readTurn() throws LogException {
+    RevisionLog.Changes changes = unread;
+    unread = null;
+    if (changes != null && changes.head().position() != state.head().position()) {
+      noteContention();
+      readOn(changes);
+    }
+  }
+
+  void endTurn() {
+    unread = null;
+    revisionLog.endTurn();
   }
 
   /**
@@ -58,7 +97,7 @@ final class LogReader {
       Reload reload = new Reload();
       Head read = revisionLog.load(reload);
       ChangesPage.checkOrder(state.head(), read);
-      publisher.replace(reload, read);
+      reload.replace(state, read);
       state.meta().auth().setBehind(false);
       unattached.clear();
       log.atInfo().addKeyValue("revision", read.revision()).log("read the log anew");
@@ -66,7 +105,7 @@ final class LogReader {
   }
 
   /** Applies a page and reads the following ones. */
-  void readOn(RevisionLog.Changes first) throws LogException {
+  private void readOn(RevisionLog.Changes first) throws LogException {
     apply(first);
     RevisionLog.Changes read = first;
     while (read.more()) {
@@ -93,7 +132,7 @@ final class LogReader {
     if (!read.more()) {
       state.meta().auth().setBehind(false);
     }
-    publisher.publish(read.head(), changes);
+    state.publish(read.head(), changes);
   }
 
   /** Attaches keys that were read before their lease: meta rows come last. */

@@ -2,6 +2,8 @@ package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.store.apply.Applier;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.auth.Caller;
 import dev.rowan.telemetry.tracing.CallTrace;
@@ -11,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A command that waits for its place in the order, with the client that waits for its answer. */
-public final class QueuedCommand<R> extends TimedCall {
+public final class QueuedCommand<R> extends Queued {
   private static final Logger log = LoggerFactory.getLogger(QueuedCommand.class);
 
   private final Command<R> command;
@@ -39,20 +41,39 @@ public final class QueuedCommand<R> extends TimedCall {
   }
 
   /** Whether nobody waits for the answer: it was given, or the client has cancelled the call. */
+  @Override
   public boolean closed() {
     return claimed() || (reply instanceof ServerCallStreamObserver<R> call && call.isCancelled());
   }
 
-  /** Answers with what the command gave: its response, or an {@link EtcdException}. */
-  @SuppressWarnings("unchecked") // the applier gives each command the response of its type
-  public void answer(Object outcome) {
+  @Override
+  int sizeBytes() {
+    return command.sizeBytes();
+  }
+
+  /** Applies the command. Returns what responds to its client, once the batch is committed. */
+  Runnable apply(Applier applier) throws LogException {
     try {
-      if (outcome instanceof EtcdException refusal) {
-        fail(refusal);
-      } else if (claim()) {
-        reply.onNext((R) outcome);
+      R response = applier.apply(command, caller);
+      return () -> respond(response);
+    } catch (EtcdException refusal) {
+      return () -> fail(refusal);
+    }
+  }
+
+  /** Gives the response, unless the command has timed out. */
+  public void respond(R response) {
+    if (claim()) {
+      toClient(() -> {
+        reply.onNext(response);
         reply.onCompleted();
-      }
+      });
+    }
+  }
+
+  private static void toClient(Runnable reply) {
+    try {
+      reply.run();
     } catch (RuntimeException e) {
       log.atDebug().setCause(e).log("a caller was gone before its answer");
     }
@@ -60,12 +81,12 @@ public final class QueuedCommand<R> extends TimedCall {
 
   @Override
   protected void answerError(EtcdException error) {
-    reply.onError(error);
+    toClient(() -> reply.onError(error));
   }
 
   public static void failAll(Iterable<QueuedCommand<?>> commands, EtcdError error) {
     for (QueuedCommand<?> queued : commands) {
-      queued.answer(error.exception());
+      queued.fail(error.exception());
     }
   }
 }

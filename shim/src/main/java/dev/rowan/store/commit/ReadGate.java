@@ -6,7 +6,8 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.time.Duration;
@@ -62,25 +63,22 @@ public final class ReadGate implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Makes a gate that is not started yet.
-   *
-   * @param home the executor on which a read of the current thread runs
-   * @param fatal ends the process after a defect, because no read could be proven current
+   * Makes a gate that is not started yet. A defect fails the store: no read could be proven
+   * current.
    */
   public ReadGate(
       RevisionLog revisionLog,
       KeyIndex index,
       Sequencer sequencer,
       Duration requestTimeout,
-      Supplier<Executor> home,
-      Consumer<Throwable> fatal) {
+      Host host) {
     this.revisionLog = revisionLog;
     this.index = index;
     this.sequencer = sequencer;
     this.timeoutNanos = requestTimeout.toNanos();
-    this.home = home;
-    this.fatal = fatal;
-    this.thread = Thread.ofPlatform().name("rowan-reads").unstarted(this::run);
+    this.home = host.loop();
+    this.fatal = host.failed();
+    this.thread = host.named("rowan-reads", this::run);
   }
 
   /** A read that waits. Neither method may block. */
@@ -187,9 +185,9 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  /** Refuses expired reads. The timer calls it. */
-  public void refuseLate(long nowNanos) {
-    all().forEach(read -> read.failIfLate(nowNanos));
+  /** Refuses expired reads, as {@link Deadlines.Calls}. */
+  public long refuseLate(long nowNanos) {
+    return TimedCall.failLate(all(), nowNanos);
   }
 
   private void run() {
@@ -201,7 +199,6 @@ public final class ReadGate implements AutoCloseable {
       // close() asks to stop.
     } catch (RuntimeException | Error e) {
       fatal.accept(e);
-      throw e;
     } finally {
       stop();
     }
@@ -299,7 +296,7 @@ public final class ReadGate implements AutoCloseable {
     if (index.view().position() >= position) {
       return;
     }
-    sequencer.submit(new Command.Sync(position, true)).get(timeoutNanos, TimeUnit.NANOSECONDS);
+    sequencer.sync(position, true).get(timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -3,7 +3,6 @@ package dev.rowan.store.commit;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -11,8 +10,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes rows from the log, and from the history if there is one. Runs on the sequencer's thread,
- * between batches.
+ * Deletes rows of the log, or moves them into the history. Runs on the sequencer's thread, between
+ * batches.
  */
 final class RowRemoval {
   private final RevisionLog revisionLog;
@@ -36,15 +35,15 @@ final class RowRemoval {
   }
 
   /** Removes a part of the garbage from the log. */
-  Command.Pruned prune(Command.Prune prune) throws LogException {
+  Sequencer.Pruned prune(Garbage garbage, int from, int end, long compactRevision)
+      throws LogException {
     long started = System.nanoTime();
     if (revisionLog.shared()) {
       // Fails if the log went backwards. Rows that were garbage may live in a restored backup.
       reader.sync(false);
     }
-    Garbage garbage = prune.garbage();
-    long[] ids = garbage.ids(prune.from(), prune.to());
-    long[] ends = garbage.ends(prune.from(), prune.to());
+    long[] ids = garbage.ids(from, end);
+    long[] ends = garbage.ends(from, end);
     History kept = history;
     int removed = ids.length;
     if (kept == null || ends == null) {
@@ -52,16 +51,10 @@ final class RowRemoval {
     } else if (ids.length > 0) {
       removed = kept.move(ids, ends);
     }
-    int to = removed < ids.length ? prune.from() + removed : prune.to();
-    state.forget(garbage.keys(prune.from(), to), prune.compactRevision());
+    int to = removed < ids.length ? from + removed : end;
+    state.forget(garbage.keys(from, to), compactRevision);
     long tookNanos = System.nanoTime() - started;
     metrics.pruned(tookNanos, removed);
-    return new Command.Pruned(to, Duration.ofNanos(tookNanos));
-  }
-
-  /** Deletes the oldest rows of the history, even if it gets no new ones. Returns their number. */
-  int expire(Command.ExpireHistory expire) throws LogException {
-    History kept = revisionLog.history();
-    return kept == null ? 0 : kept.expire(expire.throughEnd(), expire.rowsMax());
+    return new Sequencer.Pruned(to, Duration.ofNanos(tookNanos));
   }
 }

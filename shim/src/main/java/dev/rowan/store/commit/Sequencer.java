@@ -10,14 +10,16 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.auth.Caller;
-import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.index.Garbage;
+import dev.rowan.telemetry.metrics.Registrar;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,51 +51,47 @@ public final class Sequencer implements AutoCloseable {
   private final StoreState state;
   private final LogReader reader;
   private final LeaseGrace grace;
-  private final Turns turns;
-  private final BatchAppend appends;
   private final BatchCommit commits;
   private final RowRemoval removal;
-  private final CommitClock clock = new CommitClock(System::currentTimeMillis, System::nanoTime);
   private final OutageLog reads = new OutageLog("reads", System::nanoTime);
-  private final Metrics metrics;
-  private final Consumer<Throwable> fatal;
+  private final Host host;
   private final long requestTimeoutNanos;
 
-  private final Backlog backlog = new Backlog();
-  private final CommitDelay delay = new CommitDelay(backlog);
+  private final Backlog backlog;
   private final Thread thread;
-  private volatile List<QueuedCommand<?>> inFlight = List.of();
+  private volatile List<Queued> inFlight = List.of();
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
 
+  /** Work on the log that changes no key and no meta state. */
+  public interface Task<R> {
+    R run() throws LogException;
+  }
+
   /**
-   * Makes a sequencer that is not started yet.
+   * The result of {@link #prune}.
    *
-   * @param fatal ends the process if the store is damaged or a defect makes writing unsafe
+   * @param to after the last of the garbage's units that it removed. Large rows take several steps
    */
+  public record Pruned(int to, Duration took) {}
+
+  /** Makes a sequencer that is not started yet. */
   public Sequencer(
       RevisionLog revisionLog,
       StoreState state,
       Identity identity,
-      CommitListener listener,
-      Metrics metrics,
       Duration requestTimeout,
-      Consumer<Throwable> fatal) {
+      Host host) {
     this.revisionLog = revisionLog;
     this.state = state;
     this.grace = new LeaseGrace(state.meta().leases());
-    Publisher publisher = new Publisher(state, listener, metrics);
-    this.reader = new LogReader(revisionLog, state, publisher);
-    this.turns = new Turns(revisionLog, state, reader);
-    this.appends = new BatchAppend(revisionLog, grace, metrics, () -> stopping);
-    this.commits =
-        new BatchCommit(
-            revisionLog, state, publisher, reader, turns, appends, grace, identity, metrics, clock);
-    this.removal = new RowRemoval(revisionLog, state, reader, metrics);
-    this.metrics = metrics;
-    this.fatal = fatal;
+    this.reader = new LogReader(revisionLog, state);
+    this.commits = new BatchCommit(revisionLog, state, reader, grace, identity, host.metrics());
+    this.removal = new RowRemoval(revisionLog, state, reader, host.metrics());
+    this.host = host;
     this.requestTimeoutNanos = requestTimeout.toNanos();
-    this.thread = Thread.ofPlatform().name("rowan-sequencer").unstarted(this::run);
+    this.backlog = new Backlog(host.memory().queueBytes());
+    this.thread = host.named("rowan-sequencer", this::run);
   }
 
   /** Forwards commands to a leader. Called before the start. */
@@ -105,7 +103,18 @@ public final class Sequencer implements AutoCloseable {
   /** Keeps pruned rows, and the times of batches. Called before the start. */
   public void keepIn(History history) {
     removal.keepIn(history);
-    clock.switchOn();
+    commits.storeTimes();
+  }
+
+  /** Exports what waits. Called once. */
+  public void register(Registrar register) {
+    register.gauge("Requests that wait for the sequencer.", backlog::size, "rowan_queue_requests");
+    register.gauge(
+        "Bytes of requests that wait for the sequencer.", backlog::bytes, "rowan_queue_bytes");
+    register.gauge(
+        "Requests that wait for the sequencer. On a follower, also those that wait for the leader.",
+        () -> backlog.size() + forwarding.waiting(),
+        "etcd_server_proposals_pending");
   }
 
   public void start() {
@@ -144,6 +153,10 @@ public final class Sequencer implements AutoCloseable {
 
   /** Queues the command here, even if it was first meant for the leader. */
   public void queue(QueuedCommand<?> queued) {
+    offer(queued);
+  }
+
+  private void offer(Queued queued) {
     if (stopping) {
       queued.fail(EtcdError.STOPPED.exception());
       return;
@@ -185,6 +198,77 @@ public final class Sequencer implements AutoCloseable {
     return outcome;
   }
 
+  /**
+   * Runs a task once on the sequencer's thread, after the commands that wait. The caller tries
+   * again after a failure, and other commands get their turn meanwhile.
+   *
+   * @param atMost time after which the result is "request timed out"
+   * @return the result, or an {@link EtcdException}. Dependent stages must not block
+   */
+  public <R> CompletableFuture<R> runBetweenBatches(Task<R> task, Duration atMost) {
+    return enqueue(
+        () -> {
+          try {
+            return task.run();
+          } catch (LogException e) {
+            host.metrics().commitFailed();
+            throw e;
+          }
+        },
+        atMost.toNanos());
+  }
+
+  /** As {@link #runBetweenBatches(Task, Duration)}, within a request's time. */
+  public <R> CompletableFuture<R> runBetweenBatches(Task<R> task) {
+    return runBetweenBatches(task, Duration.ofNanos(requestTimeoutNanos));
+  }
+
+  private <R> CompletableFuture<R> enqueue(Task<R> task, long atMostNanos) {
+    QueuedTask<R> queued = new QueuedTask<>(task, System.nanoTime() + atMostNanos);
+    offer(queued);
+    return queued.result();
+  }
+
+  /**
+   * Reads what other instances appended, at least up to a position.
+   *
+   * @param certain whether the log is known to reach that far
+   * @return the position reached
+   */
+  public CompletableFuture<Long> sync(long position, boolean certain) {
+    return enqueue(
+        () -> {
+          if (state.head().position() < position) {
+            try {
+              reader.sync(certain);
+              reads.over();
+            } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
+              reads.failed(e);
+              throw e;
+            }
+          }
+          return state.head().position();
+        },
+        requestTimeoutNanos);
+  }
+
+  /**
+   * Removes a part of the garbage that the index found. With the last part, the index forgets it.
+   *
+   * @param from the first of the garbage's units
+   * @param to after the last one
+   */
+  public CompletableFuture<Pruned> prune(Garbage garbage, int from, int to, long compactRevision) {
+    return runBetweenBatches(() -> {
+      try {
+        return removal.prune(garbage, from, to, compactRevision);
+      } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
+        commits.outage().failed(e);
+        throw e;
+      }
+    });
+  }
+
   /** Logs outages of the database for reads. */
   OutageLog reads() {
     return reads;
@@ -210,102 +294,95 @@ public final class Sequencer implements AutoCloseable {
     return backlog.size();
   }
 
-  /** Bytes of the commands that wait. */
-  public long queuedBytes() {
-    return backlog.bytes();
-  }
-
-  /** Refuses expired commands. The timer calls it. A refused command may still be committed. */
-  public void refuseLate(long nowNanos) {
-    forwarding.refuseLate(nowNanos);
-    for (QueuedCommand<?> queued : inFlight) {
-      refuseLate(queued, nowNanos);
-    }
-    backlog.forEach(queued -> refuseLate(queued, nowNanos));
-  }
-
-  private static void refuseLate(QueuedCommand<?> queued, long nowNanos) {
-    if (queued.deadlineNanos() - nowNanos <= 0
-        && !(queued.command() instanceof Command.Defragment)) {
-      queued.fail(EtcdError.TIMED_OUT.exception());
-    }
+  /** Refuses expired commands, which may still be committed. See {@link Deadlines.Calls}. */
+  public long refuseLate(long nowNanos) {
+    long forwarded = forwarding.refuseLate(nowNanos);
+    long queued = TimedCall.failLate(backlog.waiting(), nowNanos);
+    return Math.min(Math.min(forwarded, queued), TimedCall.failLate(inFlight, nowNanos));
   }
 
   private void run() {
     try {
       while (!stopping) {
-        QueuedCommand<?> first = backlog.poll(IDLE_AFTER);
-        if (first == null) {
-          idle();
-        } else {
-          grace.workBegins();
-          delay.await();
-          workInTurn(backlog.gather(first));
-          grace.workEnds();
-          if (!forwarding.appendsHere()) {
-            grace.notAppending();
-          }
-          forwarding.published(state.head().position());
+        Queued first = awaitWork();
+        grace.workBegins();
+        backlog.awaitMore();
+        workInTurn(backlog.gather(first));
+        grace.workEnds();
+        if (!forwarding.appendsHere()) {
+          grace.notAppending();
         }
+        forwarding.published(state.head().position());
       }
     } catch (InterruptedException e) {
       // close() asks to stop.
     } catch (LogException | RuntimeException | Error e) {
       stopping = true;
-      fatal.accept(e);
+      host.failed().accept(e);
     } finally {
       stopping = true;
       forwarding.close();
-      QueuedCommand.failAll(inFlight, EtcdError.STOPPED);
-      QueuedCommand.failAll(backlog.drain(), EtcdError.STOPPED);
+      for (List<Queued> left : List.of(inFlight, backlog.drain())) {
+        left.forEach(queued -> queued.fail(EtcdError.STOPPED.exception()));
+      }
+    }
+  }
+
+  /** Lets the log use pauses for its upkeep. Once that is done, only work wakes the thread. */
+  private Queued awaitWork() throws LogException, InterruptedException {
+    do {
+      Queued first = backlog.poll(IDLE_AFTER);
+      if (first != null) {
+        return first;
+      }
+    } while (doUpkeep() && !stopping);
+    if (stopping) {
+      // The log may have consumed the interrupt.
+      throw new InterruptedException();
+    }
+    return backlog.take();
+  }
+
+  /** Returns whether upkeep is left. */
+  private boolean doUpkeep() throws LogException {
+    try {
+      return revisionLog.idle();
+    } catch (LogException.Unavailable | LogException.Full e) {
+      log.atDebug().setCause(e).log("upkeep of the log put off");
+      return true;
     }
   }
 
   /** Takes the turn if other instances write too. Commands that arrive meanwhile join the batch. */
-  private void workInTurn(List<QueuedCommand<?>> gathered)
-      throws LogException, InterruptedException {
+  private void workInTurn(List<Queued> gathered) throws LogException, InterruptedException {
     inFlight = gathered;
-    if (!appends(gathered) || !turns.take()) {
+    if (gathered.stream().noneMatch(Sequencer::mayAppend) || !reader.takeTurn()) {
       work(gathered);
       return;
     }
     try {
-      List<QueuedCommand<?>> all = new ArrayList<>(gathered);
+      List<Queued> all = new ArrayList<>(gathered);
       all.addAll(backlog.gather(null));
       work(all);
     } finally {
-      turns.end();
+      reader.endTurn();
     }
   }
 
-  private static boolean appends(List<QueuedCommand<?>> gathered) {
-    return gathered.stream()
-        .map(QueuedCommand::command)
-        .anyMatch(command -> !standsAlone(command) && !(command instanceof Command.ExpireLeases));
+  private static boolean mayAppend(Queued queued) {
+    return queued instanceof QueuedCommand<?> waiting
+        && !(waiting.command() instanceof Command.ExpireLeases);
   }
 
-  /** Whether a command runs between batches, because it changes no key and no meta state. */
-  private static boolean standsAlone(Command<?> command) {
-    return switch (command) {
-      case Command.Sync _, Command.Prune _, Command.ExpireHistory _, Command.Defragment _ -> true;
-      default -> false;
-    };
-  }
-
-  private void idle() throws LogException {
-    try {
-      revisionLog.idle();
-    } catch (LogException.Unavailable | LogException.Full e) {
-      log.atDebug().setCause(e).log("upkeep of the log put off");
-    }
-  }
-
-  /** Commits the batch, then runs the commands that run between batches. */
-  private void work(List<QueuedCommand<?>> gathered) throws LogException, InterruptedException {
+  /** Commits the commands, then runs the tasks. */
+  private void work(List<Queued> gathered) throws LogException, InterruptedException {
     List<QueuedCommand<?>> batch = new ArrayList<>(gathered.size());
-    List<QueuedCommand<?>> between = new ArrayList<>();
-    for (QueuedCommand<?> queued : gathered) {
-      (standsAlone(queued.command()) ? between : batch).add(queued);
+    List<QueuedTask<?>> tasks = new ArrayList<>();
+    for (Queued queued : gathered) {
+      switch (queued) {
+        case QueuedCommand<?> command -> batch.add(command);
+        case QueuedTask<?> task -> tasks.add(task);
+      }
     }
     inFlight = gathered;
     if (!batch.isEmpty()) {
@@ -313,48 +390,21 @@ public final class Sequencer implements AutoCloseable {
       int commands = batch.size();
       long started = System.nanoTime();
       commits.commit(batch);
-      delay.committed(commands, System.nanoTime() - started);
+      backlog.committed(commands, System.nanoTime() - started);
     }
-    for (QueuedCommand<?> queued : between) {
-      betweenBatches(queued);
+    for (QueuedTask<?> task : tasks) {
+      runTask(task);
     }
     inFlight = List.of();
   }
 
-  /**
-   * Runs a command once. The caller tries again after a failure, and other commands get their turn
-   * meanwhile.
-   */
-  private void betweenBatches(QueuedCommand<?> queued) throws LogException {
+  private static void runTask(QueuedTask<?> task) throws LogException {
     try {
-      switch (queued.command()) {
-        case Command.Sync sync -> {
-          if (state.head().position() < sync.position()) {
-            reader.sync(sync.certain());
-            reads.over();
-          }
-          queued.answer(state.head().position());
-        }
-        case Command.Prune prune -> queued.answer(removal.prune(prune));
-        case Command.ExpireHistory expire -> queued.answer(removal.expire(expire));
-        case Command.Defragment ignored -> queued.answer(revisionLog.defragment());
-        default -> throw new IllegalStateException("applied in a batch");
-      }
-    } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-      failed(queued.command(), e);
-      boolean full = e instanceof LogException.Full;
-      queued.fail((full ? EtcdError.NO_SPACE : EtcdError.TIMED_OUT).exception());
-    }
-  }
-
-  private void failed(Command<?> command, LogException e) {
-    switch (command) {
-      case Command.Sync ignored -> reads.failed(e);
-      case Command.Prune ignored -> {
-        metrics.commitFailed();
-        appends.outage().failed(e);
-      }
-      default -> metrics.commitFailed();
+      task.run();
+    } catch (LogException.Full e) {
+      task.fail(EtcdError.NO_SPACE.exception());
+    } catch (LogException.Unavailable | LogException.UnknownOutcome e) {
+      task.fail(EtcdError.TIMED_OUT.exception());
     }
   }
 
@@ -365,10 +415,11 @@ public final class Sequencer implements AutoCloseable {
   @Override
   public void close() {
     stopping = true;
+    commits.stopRetrying();
     forwarding.close();
     thread.interrupt();
     try {
-      thread.join(STOP_MAX);
+      thread.join(STOP_MAX.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -2,6 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.store.host.Deadlines;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -71,11 +72,26 @@ public abstract class TimedCall {
     }
   }
 
-  /** Answers "request timed out" if the call's time is over. */
-  public final void failIfLate(long nowNanos) {
-    if (deadlineNanos - nowNanos <= 0) {
+  /**
+   * Answers "request timed out" if the call's time is over.
+   *
+   * @return nanoseconds until the deadline; {@link Deadlines#NONE} if the call is answered
+   */
+  private long failIfLate(long nowNanos) {
+    long left = deadlineNanos - nowNanos;
+    if (left <= 0) {
       fail(EtcdError.TIMED_OUT.exception());
     }
+    return claimed() ? Deadlines.NONE : left;
+  }
+
+  /** Calls {@link #failIfLate} for each call. Returns the nanoseconds until the next deadline. */
+  public static long failLate(Iterable<? extends TimedCall> calls, long nowNanos) {
+    long next = Deadlines.NONE;
+    for (TimedCall call : calls) {
+      next = Math.min(next, call.failIfLate(nowNanos));
+    }
+    return next;
   }
 
   protected abstract void answerError(EtcdException error);

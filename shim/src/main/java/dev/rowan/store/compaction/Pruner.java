@@ -3,15 +3,16 @@ package dev.rowan.store.compaction;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndex;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +56,7 @@ public final class Pruner {
   /** Clients that wait until everything below their compact revision is deleted. */
   private final List<Waiting> waiting = new ArrayList<>();
 
-  private int holds;
+  private final Set<Hold> holds = new HashSet<>();
   private long prunedTo = -1;
 
   /** Compact revision of the run that is scheduled or in progress; -1 if there is none. */
@@ -104,9 +105,13 @@ public final class Pruner {
   /** Starts pruning if the store has been compacted further than it is pruned. */
   public synchronized void compacted() {
     long to = prunableTo.getAsLong();
-    if (holds == 0 && pruningTo < 0 && to > prunedTo) {
+    for (Hold hold : holds) {
+      to = Math.min(to, hold.revision);
+    }
+    if (pruningTo < 0 && to > prunedTo) {
       pruningTo = to;
-      schedule(() -> begin(to), delay.of(!waiting.isEmpty()));
+      long target = to;
+      schedule(() -> begin(target), delay.of(!waiting.isEmpty()));
     }
   }
 
@@ -121,21 +126,91 @@ public final class Pruner {
     }
   }
 
-  /** Prevents the pruning of later compactions until it is closed. */
-  public interface Hold extends AutoCloseable {
-    @Override
-    void close();
+  /**
+   * Keeps the rows that a compaction at a revision would leave, and all later ones. Compactions go
+   * on, but their garbage stays in the log until the hold moves on or ends.
+   *
+   * @param holder for the log line about a hold that timed out
+   * @param atMost time after which the hold ends by itself
+   * @return a hold that has ended already if some of these rows may be pruned
+   */
+  public synchronized Hold hold(String holder, long revision, Duration atMost) {
+    Hold hold = new Hold(holder, revision, atMost);
+    if (Math.max(prunedTo, pruningTo) <= revision) {
+      holds.add(hold);
+      hold.renew();
+    }
+    return hold;
   }
 
   /** Keeps the rows that the index's current view, or a later one, can read. */
-  public synchronized Hold hold() {
-    holds++;
-    return this::release;
+  public synchronized Hold hold(String holder, Duration atMost) {
+    return hold(holder, index.view().compactRevision(), atMost);
   }
 
-  private synchronized void release() {
-    holds--;
-    compacted();
+  /** Delays pruning by this instance. Other instances of a shared log don't know it. Any thread. */
+  public final class Hold implements AutoCloseable {
+    private final String holder;
+    private final Duration atMost;
+
+    // Guarded by the pruner.
+    private long revision;
+    private @Nullable Future<?> timeout;
+
+    private Hold(String holder, long revision, Duration atMost) {
+      this.holder = holder;
+      this.revision = revision;
+      this.atMost = atMost;
+    }
+
+    /** Whether the rows are still kept. */
+    public boolean isHeld() {
+      synchronized (Pruner.this) {
+        return holds.contains(this);
+      }
+    }
+
+    /** Moves the hold to a later revision, and starts its time again. An ended hold stays ended. */
+    public void advance(long later) {
+      synchronized (Pruner.this) {
+        if (isHeld()) {
+          revision = Math.max(revision, later);
+          renew();
+          compacted();
+        }
+      }
+    }
+
+    private void renew() {
+      cancelTimeout();
+      try {
+        timeout = timer.schedule(this::timeOut, atMost.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException e) {
+        log.trace("the store is closed, so nothing is pruned");
+      }
+    }
+
+    private void cancelTimeout() {
+      if (timeout != null) {
+        timeout.cancel(false);
+      }
+    }
+
+    private void timeOut() {
+      log.atWarn()
+          .addKeyValue("holder", holder)
+          .log("a hold on pruning timed out; pruning goes on");
+      close();
+    }
+
+    @Override
+    public void close() {
+      synchronized (Pruner.this) {
+        cancelTimeout();
+        holds.remove(this);
+        compacted();
+      }
+    }
   }
 
   private void schedule(Runnable step, Duration delay) {
@@ -170,33 +245,30 @@ public final class Pruner {
   private void deleteFrom(Garbage garbage, int from) {
     int rows = garbage.ids().length;
     int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : FORGOTTEN_MAX));
-    sequencer.submit(
-        new Command.Prune(garbage, from, to, pruningTo()),
-        Caller.INTERNAL,
-        new StreamObserver<Command.Pruned>() {
-          @Override
-          public void onNext(Command.Pruned pruned) {
-            byte[] next = garbage.next();
-            size.took(Math.min(pruned.to(), rows) - from, pruned.took());
-            Duration rest = pauseAfter(pruned.took());
-            if (pruned.to() < garbage.units()) {
-              schedule(() -> deleteFrom(garbage, pruned.to()), rest);
-            } else if (next == null) {
-              finish();
-            } else {
-              schedule(() -> pruneAfter(next), rest);
-            }
-          }
+    var _ =
+        sequencer
+            .prune(garbage, from, to, pruningTo())
+            .whenComplete((pruned, failure) -> {
+              if (failure == null) {
+                continueAfter(garbage, from, pruned);
+              } else {
+                size.failed();
+                schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
+              }
+            });
+  }
 
-          @Override
-          public void onError(Throwable t) {
-            size.failed();
-            schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
-          }
-
-          @Override
-          public void onCompleted() {}
-        });
+  private void continueAfter(Garbage garbage, int from, Sequencer.Pruned pruned) {
+    byte[] next = garbage.next();
+    size.took(Math.min(pruned.to(), garbage.ids().length) - from, pruned.took());
+    Duration rest = pauseAfter(pruned.took());
+    if (pruned.to() < garbage.units()) {
+      schedule(() -> deleteFrom(garbage, pruned.to()), rest);
+    } else if (next == null) {
+      finish();
+    } else {
+      schedule(() -> pruneAfter(next), rest);
+    }
   }
 
   /** The pause after a step. If requests are waiting, writers get most of the time. */

@@ -6,16 +6,15 @@ import dev.rowan.dialects.History;
 import dev.rowan.dialects.HourlyWarning;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.host.PacedJob;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,10 +52,8 @@ public final class HistoryExpiry {
   private final @Nullable HistoryConfig config;
   private final Sequencer sequencer;
   private final BooleanSupplier responsible;
-  private final Executor readers;
-  private final ScheduledExecutorService timer;
+  private final PacedJob job;
   private final SteadyClock clock;
-  private final AtomicBoolean running = new AtomicBoolean();
   private final HourlyWarning ofQuota = new HourlyWarning();
   private final HourlyWarning ofSpace = new HourlyWarning();
   private final HourlyWarning ofFailure = new HourlyWarning();
@@ -123,16 +120,13 @@ public final class HistoryExpiry {
     this.config = config;
     this.sequencer = sequencer;
     this.responsible = responsible;
-    this.readers = readers;
-    this.timer = timer;
+    this.job = new PacedJob(this::step, readers, timer);
     this.clock = clock;
   }
 
   /** Starts to delete what is due, unless that is in progress. Never waits. */
   public void check() {
-    if (running.compareAndSet(false, true)) {
-      continueOnReader();
-    }
+    job.start();
   }
 
   /** Bytes of the history, as last measured. */
@@ -140,63 +134,32 @@ public final class HistoryExpiry {
     return bytes;
   }
 
-  private void continueOnReader() {
-    try {
-      readers.execute(this::step);
-    } catch (RejectedExecutionException e) {
-      running.set(false);
-    }
-  }
-
-  private void step() {
-    boolean goesOn = false;
+  private @Nullable Duration step() {
     try {
       Due due = due();
-      goesOn = due != null && delete(due);
+      if (due == null) {
+        return null;
+      }
+      if (delete(due) > 0) {
+        return due.urgent ? Duration.ZERO : PAUSE;
+      }
+      done = due;
     } catch (LogException e) {
       warnOfFailure(e);
-    } finally {
-      if (!goesOn) {
-        running.set(false);
-      }
+    } catch (CompletionException e) {
+      warnOfFailure(Objects.requireNonNullElse(e.getCause(), e));
     }
+    return null;
   }
 
-  /** Deletes some rows, or lets the sequencer do so. Returns whether another step follows. */
-  private boolean delete(Due due) throws LogException {
-    History history = revisionLog.history();
-    if (history != null && revisionLog.shared()) {
-      return deleted(due, history.expire(due.through, due.rowsMax()));
-    }
-    var _ =
-        sequencer
-            .submit(new Command.ExpireHistory(due.through, due.rowsMax()))
-            .whenComplete((count, refusal) -> {
-              if (refusal != null) {
-                warnOfFailure(refusal);
-              }
-              if (refusal != null || !deleted(due, count)) {
-                running.set(false);
-              }
-            });
-    return true;
-  }
-
-  private boolean deleted(Due due, int count) {
-    if (count == 0) {
-      done = due;
-      return false;
-    }
-    if (due.urgent) {
-      continueOnReader();
-      return true;
-    }
-    try {
-      var _ = timer.schedule(this::continueOnReader, PAUSE.toNanos(), TimeUnit.NANOSECONDS);
-      return true;
-    } catch (RejectedExecutionException e) {
-      return false; // at a stop
-    }
+  /** Deletes some rows, and returns their number. */
+  private int delete(Due due) throws LogException {
+    Sequencer.Task<Integer> expire =
+        () -> {
+          History history = revisionLog.history();
+          return history == null ? 0 : history.expire(due.through, due.rowsMax());
+        };
+    return revisionLog.shared() ? expire.run() : sequencer.runBetweenBatches(expire).join();
   }
 
   /** Finds out what is to be deleted; null if that is nothing. */

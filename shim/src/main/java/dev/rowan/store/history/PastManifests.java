@@ -41,15 +41,9 @@ import org.jspecify.annotations.Nullable;
  * in memory. The last pages read those again that no controller makes.
  */
 public final class PastManifests {
-  /** The part of the heap that objects may take: one in so many bytes. */
-  private static final int HEAP_PART = 4;
-
-  /** Bytes of the objects in all files that clients are reading. */
-  private static final long TOGETHER_BYTES_MAX =
-      Math.min(128L << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
   /** Bytes of the objects in one file. */
-  private static final long BYTES_MAX = Math.min(64L << 20, TOGETHER_BYTES_MAX);
+  private static final long BYTES_MAX = 64L << 20;
 
   /** Bytes of an object without its value, about. */
   private static final long DEPENDENT_BYTES = 1 << 10;
@@ -95,7 +89,7 @@ public final class PastManifests {
    * Prepares the collection.
    *
    * @param readable whether the caller may read a key outside of the request's range
-   * @param memory of all collections together, from {@link #memory}
+   * @param memory of all collections together, in KiB
    */
   PastManifests(
       PastStore store,
@@ -109,11 +103,6 @@ public final class PastManifests {
     this.memory = memory;
     this.manifests = new Manifests(request.getShowSecrets());
     this.missingOnly = request.getMissingOnly() || request.hasDeletedSince();
-  }
-
-  /** The memory for objects, in KiB. */
-  static Semaphore memory() {
-    return new Semaphore((int) (TOGETHER_BYTES_MAX >> 10));
   }
 
   /** Reads a page of objects. Returns whether there are more. */
@@ -250,10 +239,11 @@ public final class PastManifests {
   /** Takes the memory for the objects and for their text, and gives back what is left over. */
   private void takeMemory(long textBytes) {
     long allBytes = manifests.bytes() + notedBytes;
-    if (allBytes > BYTES_MAX) {
+    long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
+    if (allBytes > bytesMax) {
       throw PastRefusal.tooMuch(
           "these objects have more than "
-              + (BYTES_MAX >> 20)
+              + (bytesMax >> 20)
               + " MiB: ask for fewer, by their prefix, their namespace or both");
     }
     int moreKib = (int) ((allBytes + textBytes) >> 10) - takenKib;

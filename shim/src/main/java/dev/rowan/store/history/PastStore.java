@@ -18,6 +18,7 @@ import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import java.time.Duration;
@@ -59,7 +60,8 @@ public final class PastStore {
   private final ChangeReader changes;
   private final RowForms forms;
   private final Decoding decoding = new Decoding();
-  private final Semaphore manifestMemory = PastManifests.memory();
+  private final long manifestBytesMax;
+  private final Semaphore manifestMemory;
 
   /**
    * Opens the past of a store.
@@ -68,8 +70,12 @@ public final class PastStore {
    * @param config null if nothing is kept after a compaction
    */
   public PastStore(
-      RevisionLog log, KeyIndex index, ValueCache values, @Nullable HistoryConfig config) {
-    this(log, index, values, config, null);
+      RevisionLog log,
+      KeyIndex index,
+      ValueCache values,
+      @Nullable HistoryConfig config,
+      MemoryBudget memory) {
+    this(log, index, values, config, memory, null);
   }
 
   private PastStore(
@@ -77,7 +83,10 @@ public final class PastStore {
       KeyIndex index,
       ValueCache values,
       @Nullable HistoryConfig config,
+      MemoryBudget memory,
       @Nullable RevisionLog unserved) {
+    this.manifestBytesMax = memory.manifestBytes();
+    this.manifestMemory = new Semaphore(Math.toIntExact(manifestBytesMax >> 10));
     this.index = index;
     this.unserved = unserved;
     this.rows = new PastRows(log, values);
@@ -89,7 +98,8 @@ public final class PastStore {
 
   /** Opens the past of a store, and reads its keys. Servers may use it meanwhile. */
   public static PastStore of(RevisionLog log) throws LogException {
-    return new PastStore(log, index(log), new ValueCache(log, CACHE_BYTES), null, log);
+    return new PastStore(
+        log, index(log), new ValueCache(log, CACHE_BYTES), null, MemoryBudget.ofHeap(), log);
   }
 
   /** Reads the keys of a store. */
@@ -113,6 +123,10 @@ public final class PastStore {
 
   PastRows rows() {
     return rows;
+  }
+
+  long manifestBytesMax() {
+    return manifestBytesMax;
   }
 
   Decoding decoding() {

@@ -5,7 +5,6 @@ import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -36,6 +35,9 @@ public final class Defragmenter {
 
   private static final Duration PAUSE_MAX = Duration.ofMillis(20);
 
+  /** The first step of an old file rewrites all of it, so a request's timeout doesn't apply. */
+  private static final Duration STEP_MAX = Duration.ofDays(1);
+
   private static final Logger log = LoggerFactory.getLogger(Defragmenter.class);
 
   private final Work work;
@@ -62,7 +64,7 @@ public final class Defragmenter {
       Executor thread,
       Metrics metrics) {
     this(
-        revisionLog.shared() ? revisionLog::defragment : () -> stepOn(sequencer),
+        revisionLog.shared() ? revisionLog::defragment : () -> stepOn(sequencer, revisionLog),
         size,
         thread,
         metrics);
@@ -175,9 +177,10 @@ public final class Defragmenter {
   }
 
   /** Takes one step on the sequencer's thread, and waits for it. */
-  private static boolean stepOn(Sequencer sequencer) throws InterruptedException {
+  private static boolean stepOn(Sequencer sequencer, RevisionLog revisionLog)
+      throws InterruptedException {
     try {
-      return sequencer.submit(new Command.Defragment()).get();
+      return sequencer.runBetweenBatches(revisionLog::defragment, STEP_MAX).get();
     } catch (ExecutionException e) {
       throw e.getCause() instanceof EtcdException refusal
           ? refusal

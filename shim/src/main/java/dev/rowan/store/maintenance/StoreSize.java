@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLog.LogSize;
 import dev.rowan.store.apply.Change;
+import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,11 +69,22 @@ public final class StoreSize {
     }
   }
 
-  /** Calls {@link #measure}, unless the size is recent and nothing was committed since. */
-  public void measureWhenDue() {
-    boolean lately = System.nanoTime() - measuredNanos < IDLE_PERIOD.toNanos();
-    if (!lately || bytesSince.get() != 0) {
-      measure();
-    }
+  /** Whether to {@link #measure}: something was committed, or the last measurement is old. */
+  public boolean isDue() {
+    return bytesSince.get() != 0 || System.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
+  }
+
+  /** Exports the size. Called once. */
+  public void register(Registrar register) {
+    register.gauge(
+        "Size of the database in bytes.",
+        () -> measured.bytes(),
+        "rowan_db_size_bytes",
+        "etcd_mvcc_db_total_size_in_bytes");
+    register.gauge(
+        "Size of the database in bytes, without space that is free for reuse.",
+        () -> measured.bytesInUse(),
+        "rowan_db_size_in_use_bytes",
+        "etcd_mvcc_db_total_size_in_use_in_bytes");
   }
 }

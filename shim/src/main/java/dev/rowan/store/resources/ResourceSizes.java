@@ -7,6 +7,7 @@ import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,10 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,14 +55,12 @@ public final class ResourceSizes {
 
   private final RevisionLog revisionLog;
   private final KeyIndex index;
-  private final Executor readers;
-  private final ScheduledExecutorService timer;
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final PacedJob job;
   private volatile Sizes measured = new Sizes(Map.of(), 0);
 
   // Of the count that runs; used by one thread at a time.
   private Map<ByteString, Total> totals = new HashMap<>();
-  private ByteString next = ByteString.EMPTY;
+  private volatile ByteString next = ByteString.EMPTY;
   private int keysMax = History.ROWS_MAX;
   private long workedNanos;
 
@@ -82,8 +78,7 @@ public final class ResourceSizes {
       RevisionLog revisionLog, KeyIndex index, Executor readers, ScheduledExecutorService timer) {
     this.revisionLog = revisionLog;
     this.index = index;
-    this.readers = readers;
-    this.timer = timer;
+    this.job = new PacedJob(this::step, readers, timer);
   }
 
   /** Keys with a common prefix, and the bytes of keys and newest values. */
@@ -108,43 +103,31 @@ public final class ResourceSizes {
   /** Starts a count if one is due. Never waits. */
   public void check() {
     boolean changed = index.view().position() != countedPosition;
-    if (changed && System.nanoTime() - dueNanos >= 0 && running.compareAndSet(false, true)) {
-      countedPosition = index.view().position();
-      continueOnReader();
+    if ((changed || !next.isEmpty()) && System.nanoTime() - dueNanos >= 0) {
+      job.start();
     }
   }
 
-  private void continueOnReader() {
-    try {
-      readers.execute(this::step);
-    } catch (RejectedExecutionException e) {
-      running.set(false);
-    }
-  }
-
-  private void step() {
+  private @Nullable Duration step() {
     long began = System.nanoTime();
-    boolean more = false;
+    if (next.isEmpty()) {
+      countedPosition = index.view().position();
+    }
     try {
-      more = count();
+      boolean more = count();
       long took = System.nanoTime() - began;
       workedNanos += took;
       if (more) {
-        var _ = timer.schedule(this::continueOnReader, STEP_REST * took, TimeUnit.NANOSECONDS);
-      } else {
-        measured = new Sizes(Map.copyOf(totals), System.currentTimeMillis());
+        return Duration.ofNanos(STEP_REST * took);
       }
-    } catch (LogException | RejectedExecutionException e) {
+      measured = new Sizes(Map.copyOf(totals), System.currentTimeMillis());
+    } catch (LogException e) {
       log.atDebug().setCause(e).log("the sizes of resources are counted again later");
-      more = false;
       workedNanos = 0; // a timeout says nothing about the work
       countedPosition = NONE;
-    } finally {
-      if (!more) {
-        rest();
-        running.set(false);
-      }
     }
+    rest();
+    return null;
   }
 
   /** Ends a count, also one that failed. */

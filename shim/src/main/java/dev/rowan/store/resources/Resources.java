@@ -3,6 +3,8 @@ package dev.rowan.store.resources;
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.Resource;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.host.Threads;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -105,5 +107,16 @@ public final class Resources {
       return prefix;
     }
     return ByteString.copyFromUtf8(OTHER);
+  }
+
+  /** Counts the changes of a commit. Runs on the sequencer's thread. */
+  public void committed(List<Change> changes) {
+    writes.committed(changes);
+  }
+
+  /** Starts to count in the background. */
+  public void start(Threads threads) {
+    threads.every(ResourceSizes.PERIOD, sizes::check);
+    threads.every(ResourceWrites.PERIOD, writes::note);
   }
 }

@@ -1,7 +1,7 @@
 package dev.rowan.store.watch;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.store.apply.AnswerRows;
+import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,7 @@ final class CatchUp implements Runnable {
           return false;
         }
         from = to;
-      } catch (AnswerRows.NoMemory e) {
+      } catch (ResponseRows.NoMemory e) {
         if (e.temporary()) {
           pause();
           return false;
@@ -102,7 +102,7 @@ final class CatchUp implements Runnable {
    * 1. Returns the index after the last event that was sent.
    */
   private int sendBurst(MissedEvents missed, int from, int readRevisions) throws LogException {
-    try (AnswerRows rows = new AnswerRows(store.values(), () -> {}, store.eventBytesMax())) {
+    try (ResponseRows rows = new ResponseRows(store.values(), () -> {}, store.eventBytesMax())) {
       List<EncodedEvent> events = new ArrayList<>();
       int at = from;
       long bytes = 0;

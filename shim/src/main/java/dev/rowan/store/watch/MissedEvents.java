@@ -4,8 +4,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.apply.AnswerRows;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
@@ -111,7 +111,7 @@ final class MissedEvents {
   }
 
   /** Encodes events, or returns null if a compaction has deleted one of their rows. */
-  @Nullable List<EncodedEvent> encode(int from, int to, AnswerRows values) throws LogException {
+  @Nullable List<EncodedEvent> encode(int from, int to, ResponseRows values) throws LogException {
     @Nullable KeyValue[] rows = values.read(ids(from, to));
     return Arrays.asList(rows).contains(null) ? null : encode(from, to, rows);
   }

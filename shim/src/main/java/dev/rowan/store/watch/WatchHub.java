@@ -1,8 +1,10 @@
 package dev.rowan.store.watch;
 
 import dev.rowan.store.apply.Change;
-import dev.rowan.store.commit.CommitListener;
+import dev.rowan.store.apply.CommitListener;
+import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -34,9 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class WatchHub implements CommitListener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(WatchHub.class);
 
-  /** Bytes of changes in the queue. Watchers read later changes from the log. */
-  private static final long QUEUED_BYTES_MAX = 64L << 20;
-
   /** Memory of a change, except its key and value. */
   private static final int CHANGE_BYTES = 128;
 
@@ -47,6 +46,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong queuedEvents = new AtomicLong();
 
+  /** Bytes of changes in the queue. Watchers read later changes from the log. */
+  private final long queuedBytesMax;
+
   private final WatchedStore store;
   private final Consumer<Throwable> fatal;
   private final UnsyncedWatchers unsynced;
@@ -56,6 +58,10 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private final Thread thread;
 
   private long checkedNanos = System.nanoTime();
+
+  /** Whether a task has run since the last check, or a watcher was unsynced then. */
+  private boolean checkDue;
+
   private volatile WatcherCounts counts = WatcherCounts.NONE;
   private volatile boolean stopping;
 
@@ -64,18 +70,41 @@ public final class WatchHub implements CommitListener, AutoCloseable {
    *
    * @param readers read from the database what unsynced watchers need
    * @param progressInterval interval between progress notifications (W-14)
-   * @param fatal receives an error after which the hub cannot continue
    */
-  public WatchHub(
-      WatchedStore store, Executor readers, Duration progressInterval, Consumer<Throwable> fatal) {
+  public WatchHub(WatchedStore store, Executor readers, Duration progressInterval, Host host) {
     this.store = store;
-    this.fatal = fatal;
+    this.fatal = host.failed();
+    this.queuedBytesMax = host.memory().queueBytes();
     SyncedWatchers synced = new SyncedWatchers(store.index().view());
     this.unsynced = new UnsyncedWatchers(store, synced, readers, tasks::add);
     this.delivery = new EventDelivery(store, synced, unsynced);
     this.progress = new ProgressNotifier(store, synced, progressInterval);
     this.streams = new WatchStreams(store, synced, unsynced, progress);
-    this.thread = Thread.ofPlatform().name("rowan-hub").unstarted(this::run);
+    this.thread = host.named("rowan-hub", this::run);
+  }
+
+  /** Exports the watchers, and what waits for them. Called once. */
+  public void register(Registrar register) {
+    register.gauge(
+        "Watchers.",
+        () -> counts.watchers(),
+        "rowan_watchers",
+        "etcd_debugging_mvcc_watcher_total");
+    register.gauge(
+        "Watchers that are behind and read history.",
+        () -> counts.unsynced(),
+        "rowan_watchers_slow",
+        "etcd_debugging_mvcc_slow_watcher_total");
+    register.gauge(
+        "Revisions that the slowest watcher is behind.",
+        () -> counts.lagRevisions(),
+        "rowan_watch_lag_revisions");
+    register.gauge(
+        "Watch streams.", () -> counts.streams(), "etcd_debugging_mvcc_watch_stream_total");
+    register.gauge(
+        "Committed events that are not yet with the watchers.",
+        queuedEvents::get,
+        "etcd_debugging_mvcc_pending_events_total");
   }
 
   public void start() {
@@ -98,7 +127,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     for (Change change : changes) {
       bytes += CHANGE_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
     }
-    if (queuedBytes.get() + bytes > QUEUED_BYTES_MAX) {
+    if (queuedBytes.get() + bytes > queuedBytesMax) {
       reloaded(view);
       return;
     }
@@ -126,14 +155,16 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private void run() {
     while (!stopping) {
       try {
-        long waitNanos = Math.min(progress.nanosUntilNext(), CHECK_INTERVAL_NANOS);
+        long waitNanos =
+            Math.min(progress.nanosUntilNext(), checkDue ? CHECK_INTERVAL_NANOS : Long.MAX_VALUE);
         Runnable task = tasks.poll(waitNanos, TimeUnit.NANOSECONDS);
         if (task != null) {
+          checkDue = true;
           task.run();
         }
         long now = System.nanoTime();
         progress.notifyWatchers(now);
-        if (now - checkedNanos >= CHECK_INTERVAL_NANOS) {
+        if (checkDue && now - checkedNanos >= CHECK_INTERVAL_NANOS) {
           checkedNanos = now;
           check();
         }
@@ -143,8 +174,8 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         log.atError().setCause(e).log("a task of the watch hub failed");
         store.metrics().backgroundFailed("watch-hub");
       } catch (Error e) {
+        stopping = true;
         fatal.accept(e);
-        throw e;
       }
     }
     streams.stop();
@@ -154,6 +185,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private void check() {
     unsynced.catchUpAll();
     counts = streams.count();
+    checkDue = unsynced.size() > 0;
   }
 
   /** Ends all streams with an error on which clients reconnect. */

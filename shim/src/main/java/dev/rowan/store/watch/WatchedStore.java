@@ -1,7 +1,6 @@
 package dev.rowan.store.watch;
 
 import dev.rowan.base.etcd.Identity;
-import dev.rowan.store.apply.AnswerRows;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -13,10 +12,6 @@ import dev.rowan.telemetry.metrics.Metrics;
  */
 public record WatchedStore(
     Identity identity, KeyIndex index, ValueCache values, Metrics metrics, long eventBytesMax) {
-  /** Gives events half the memory of other answers, because encoding copies their values. */
-  public WatchedStore(Identity identity, KeyIndex index, ValueCache values, Metrics metrics) {
-    this(identity, index, values, metrics, AnswerRows.BYTES_MAX / 2);
-  }
 
   /** The encoded header of a response. */
   byte[] header(long revision) {

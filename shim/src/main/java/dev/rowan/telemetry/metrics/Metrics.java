@@ -7,6 +7,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -14,8 +15,8 @@ import java.util.function.LongSupplier;
  * those that etcd's dashboards and alerts query (H-7, H-8). docs/metrics.md lists the names of etcd
  * that are left out.
  *
- * <p>The methods count what happens. They take tens of nanoseconds and no lock. {@link Gauges} read
- * what other classes know. Safe for any thread.
+ * <p>The methods count what happens. They take tens of nanoseconds and no lock. Safe for any
+ * thread.
  */
 public final class Metrics {
   /** Bounds of durations: doubling from 100 µs, a fast commit, to 13 s, past any timeout. */
@@ -44,7 +45,9 @@ public final class Metrics {
   private final Registrar register = new Registrar(new PrometheusRegistry());
   private final SlowWork slow;
   private final RpcMetrics rpc;
-  private final Gauges gauges = new Gauges(register);
+
+  /** False until the store is loaded. */
+  private volatile BooleanSupplier leaderKnown = () -> false;
 
   // Commits.
   private final DistributionDataPoint commitSeconds =
@@ -131,7 +134,7 @@ public final class Metrics {
   private volatile boolean defragmenting;
 
   private final Counter backgroundFailures;
-  private volatile boolean diskApart;
+  private volatile boolean logAndFileSeparate;
 
   /** Metrics with etcd's defaults of what is slow. */
   public Metrics(String version) {
@@ -167,6 +170,10 @@ public final class Metrics {
   }
 
   private void registerDerived() {
+    register.gauge(
+        "1 if a leader is known, else 0.",
+        () -> leaderKnown.getAsBoolean() ? 1 : 0,
+        "etcd_server_has_leader");
     register.counter(
         "Successful range calls.",
         () -> rpc.succeeded("etcdserverpb.KV/Range") + rpc.succeeded("etcdserverpb.KV/RangeStream"),
@@ -198,8 +205,14 @@ public final class Metrics {
     return rpc;
   }
 
-  public Gauges gauges() {
-    return gauges;
+  /** Lets a part register the values that only it knows. */
+  public Registrar register() {
+    return register;
+  }
+
+  /** Sets the source of {@code etcd_server_has_leader}, which is exported from the start. */
+  public void leaderKnown(BooleanSupplier known) {
+    leaderKnown = known;
   }
 
   /** Registers a value that is read at each scrape. */
@@ -213,7 +226,7 @@ public final class Metrics {
     commitRequests.observe(requests);
     commitRows.observe(rows);
     slow.committed(nanos, requests, rows);
-    if (!diskApart) {
+    if (!logAndFileSeparate) {
       logSynced(nanos);
       written(nanos);
     }
@@ -223,8 +236,8 @@ public final class Metrics {
    * For members of a quorum, which write a log and a file. {@link #logSynced} and {@link
    * #fileWritten} then report the times of each, and {@link #committed} does not.
    */
-  public void tellDiskApart() {
-    diskApart = true;
+  public void reportLogAndFileSeparately() {
+    logAndFileSeparate = true;
   }
 
   public void logSynced(long nanos) {

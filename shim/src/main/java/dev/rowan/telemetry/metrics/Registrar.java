@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
 /** Registers metrics. A metric that etcd has too gets both names. */
-record Registrar(PrometheusRegistry registry) {
+public record Registrar(PrometheusRegistry registry) {
   /** Registers a count that starts at 0. */
   LongAdder counter(String help, String... names) {
     var count = new LongAdder();
@@ -18,7 +18,7 @@ record Registrar(PrometheusRegistry registry) {
   }
 
   /** Registers a value that only grows. It is read at each scrape. */
-  void counter(String help, DoubleSupplier value, String... names) {
+  public void counter(String help, DoubleSupplier value, String... names) {
     for (String name : names) {
       CounterWithCallback.builder()
           .name(name)
@@ -29,7 +29,7 @@ record Registrar(PrometheusRegistry registry) {
   }
 
   /** Registers a value that is read at each scrape. */
-  void gauge(String help, DoubleSupplier value, String... names) {
+  public void gauge(String help, DoubleSupplier value, String... names) {
     for (String name : names) {
       GaugeWithCallback.builder()
           .name(name)
@@ -40,7 +40,7 @@ record Registrar(PrometheusRegistry registry) {
   }
 
   /** Registers a text, as the label of a gauge that is always 1. */
-  void info(String name, String help, String label, String value) {
+  public void info(String name, String help, String label, String value) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  *
  * @param resources a hundred or so
  */
-record ResourceMetrics(Supplier<List<Resource>> resources) implements MultiCollector {
+public record ResourceMetrics(Supplier<List<Resource>> resources) implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
     GaugeSnapshot.Builder keys =

@@ -22,7 +22,7 @@ final class HttpPort {
             List.of(),
             List.of(),
             null,
-            new Limits(128, 1_572_864, Integer.MAX_VALUE, 0),
+            new Limits(128, 1_572_864, Integer.MAX_VALUE),
             new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
             ClientPort.BEGIN_MAX),
         loops,

@@ -81,12 +81,7 @@ class PagesTest {
     metrics.leasesExpired(2);
     metrics.pruned(1_000, 9);
     metrics.backgroundFailed("prune");
-    metrics.gauges().bindQueue(() -> 1, () -> 2);
-    metrics.gauges().bindIndex(() -> 3);
-    metrics.gauges().bindValueCache(() -> 6, () -> 7, () -> 8);
-    metrics.gauges().bindWatchers(() -> 9, () -> 10, () -> 11);
-    metrics.gauges().bindLeases(() -> 12);
-    metrics.gauges().bindStore(() -> 13, () -> 14, () -> 15, () -> 16);
+    metrics.gauge("rowan_leases", "Active leases.", () -> 12);
 
     HttpResponse<String> reply = send("GET", "/metrics");
 
@@ -103,11 +98,7 @@ class PagesTest {
             "rowan_leases_expired_total 2.0",
             "rowan_compaction_rows_pruned_total 9.0",
             "rowan_background_failures_total{task=\"prune\"} 1.0",
-            "rowan_index_keys 3.0",
-            "rowan_value_cache_hits_total 6.0",
-            "rowan_watch_lag_revisions 11.0",
-            "rowan_leases 12.0",
-            "rowan_compact_revision 14.0");
+            "rowan_leases 12.0");
     assertThat(reply.body()).contains("process_cpu_seconds_total ", "jvm_gc_seconds");
     assertThat(reply.body().contains("process_resident_memory_bytes "))
         .isEqualTo(OS.LINUX.isCurrentOs());
@@ -202,7 +193,7 @@ class PagesTest {
   /** H-7, H-8. */
   @Test
   void metricsTellWhoLeads() throws Exception {
-    metrics.gauges().bindLeadership(leadership);
+    leadership.register(metrics);
     leadership.set(2, true);
 
     assertThat(send("GET", "/metrics").body())

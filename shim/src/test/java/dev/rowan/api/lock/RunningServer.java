@@ -3,13 +3,11 @@ package dev.rowan.api.lock;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.cli.CommandLine;
-import dev.rowan.cli.Invocation;
+import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.server.Server;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -17,13 +15,12 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** A whole server over an empty SQLite file, and a client of it. */
 final class RunningServer implements AutoCloseable {
   static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
-  private final Server server;
+  private final EmbeddedRowan server;
   private final ManagedChannel channel;
 
   RunningServer(Path folder) throws Exception {
@@ -33,8 +30,8 @@ final class RunningServer implements AutoCloseable {
             "--listen-client-urls=http://127.0.0.1:0",
             "--unsafe-no-fsync",
             "--bcrypt-cost=4");
-    server = Server.start(((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config());
-    URI url = server.clientUrls().getFirst();
+    server = EmbeddedRowan.start(flags.toArray(String[]::new));
+    URI url = server.clientUrl();
     channel = NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();
   }
 

@@ -29,7 +29,7 @@ class EtcdFolderTest {
 
     assertThat(EtcdFolder.lacksLog(folder)).isTrue();
     assertThatThrownBy(() -> EtcdFolder.store(folder, null))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageStartingWith(folder.resolve("member/wal") + " has no log of an etcd")
         .hasMessageEndingWith("--wal-dir DIR");
     assertThatThrownBy(() -> EtcdFolder.store(folder, log))

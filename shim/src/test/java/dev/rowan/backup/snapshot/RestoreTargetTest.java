@@ -66,7 +66,7 @@ class RestoreTargetTest {
       restoreTarget.add(new MetaRow(LeaseRows.BUCKET, LeaseRows.id(7), LeaseRows.blob(7, 60)));
 
       assertThatThrownBy(() -> restoreTarget.finish(2, -1))
-          .isInstanceOf(SnapshotException.class)
+          .isInstanceOf(CommandException.class)
           .hasMessageContaining("there does not hold what was written into it")
           .hasMessageContaining("delete what is there");
     }

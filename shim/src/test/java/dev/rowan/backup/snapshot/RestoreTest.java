@@ -75,7 +75,7 @@ class RestoreTest {
     writer.bucket(EtcdBuckets.META).put(EtcdBuckets.SCHEDULED_COMPACT, key);
   }
 
-  private RestoreReport restore() throws IOException, SnapshotException {
+  private RestoreReport restore() throws IOException, CommandException {
     writer.finish();
     channel.close();
     return Restore.restore(new RestoreSource(file(), true, 0), target(), Progress.IGNORED);
@@ -83,7 +83,7 @@ class RestoreTest {
 
   private void assertRefused(String why) throws LogException {
     assertThatThrownBy(this::restore)
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining(why);
     try (RevisionLog log = target().open(false)) {
       assertThat(log.head().position()).isEqualTo(1);
@@ -277,7 +277,7 @@ class RestoreTest {
 
     assertThatThrownBy(
             () -> Restore.restore(new RestoreSource(file(), true, 0), target(), Progress.IGNORED))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("rowan.db is not empty");
 
     try (RevisionLog log = target().open(false)) {
@@ -335,7 +335,7 @@ class RestoreTest {
 
     assertThatThrownBy(() ->
             Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("raft is of a member that has run");
     assertThat(member("m1").file()).doesNotExist();
   }

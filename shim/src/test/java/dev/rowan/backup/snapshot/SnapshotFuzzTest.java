@@ -84,7 +84,7 @@ class SnapshotFuzzTest extends FuzzContract {
         reader.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
       }
       target.finish(1, header.compactRevision());
-    } catch (DamagedException | SnapshotException e) {
+    } catch (DamagedException | CommandException e) {
       assertThat(e.getMessage()).isNotBlank();
     }
   }

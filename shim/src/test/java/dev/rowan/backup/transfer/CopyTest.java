@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
@@ -108,7 +108,7 @@ class CopyTest {
     RestoreReport first = Copy.copy(from, endpoint("to.db"), null, (done, all) -> {});
 
     assertThatThrownBy(() -> Copy.copy(from, endpoint("to.db"), null, (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("to.db is not empty");
     assertThat(content(endpoint("to.db"))).hasSize(6);
     assertThat(first.head().revision()).isEqualTo(4);
@@ -118,7 +118,7 @@ class CopyTest {
   void aSourceThatIsNotThereIsNotMade() {
     assertThatThrownBy(
             () -> Copy.copy(endpoint("from.db"), endpoint("to.db"), null, (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("there is no file");
     assertThat(Files.exists(folder.resolve("from.db"))).isFalse();
     assertThat(Files.exists(folder.resolve("to.db"))).isFalse();
@@ -130,7 +130,7 @@ class CopyTest {
     try (RevisionLog served = from.open(false)) {
       assertThat(served.head().revision()).isEqualTo(4);
       assertThatThrownBy(() -> Copy.copy(from, endpoint("to.db"), null, (done, all) -> {}))
-          .isInstanceOf(SnapshotException.class)
+          .isInstanceOf(CommandException.class)
           .hasMessageContaining("from.db");
     }
     assertThat(Files.exists(folder.resolve("to.db"))).isFalse();

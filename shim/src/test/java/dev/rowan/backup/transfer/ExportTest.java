@@ -3,12 +3,12 @@ package dev.rowan.backup.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Export;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -57,7 +57,7 @@ class ExportTest {
     }
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("is there already");
     assertThat(Files.readString(file)).isEqualTo("mine");
 
@@ -73,7 +73,7 @@ class ExportTest {
     Path file = folder.resolve("snapshot.db");
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("there is no file");
     assertThat(Files.exists(file)).isFalse();
   }

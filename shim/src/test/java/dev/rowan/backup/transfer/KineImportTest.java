@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.backup.snapshot.SnapshotException;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -107,7 +107,7 @@ class KineImportTest {
     makeTable();
 
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("is empty");
     assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
   }
@@ -120,14 +120,14 @@ class KineImportTest {
     }
 
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("no such table: kine");
   }
 
   @Test
   void aFileThatIsNotThereIsNotMade() {
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
-        .isInstanceOf(SnapshotException.class)
+        .isInstanceOf(CommandException.class)
         .hasMessageContaining("state.db");
     assertThat(Files.exists(folder.resolve("state.db"))).isFalse();
   }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ClientPortTest {
-  private static final Limits LIMITS = new Limits(128, 1_572_864, Integer.MAX_VALUE, 0);
+  private static final Limits LIMITS = new Limits(128, 1_572_864, Integer.MAX_VALUE);
   private static final Keepalive KEEPALIVE =
       new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");

@@ -56,7 +56,7 @@ final class OpenPort implements AutoCloseable {
                 List.of(urls),
                 http,
                 tls,
-                new Limits(128, 1_572_864, Integer.MAX_VALUE, 0),
+                new Limits(128, 1_572_864, Integer.MAX_VALUE),
                 new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
                 waits),
             loops,

@@ -71,11 +71,9 @@ final class CommandCodecTest {
   void whatEachMemberDoesForItselfIsNotHandedOver() {
     for (Command<?> command :
         List.of(
-            new Command.Defragment(),
             new Command.ExpireLeases(1, Duration.ZERO),
             new Command.BeginTerm(2),
-            new Command.Auth<>(new AuthCommand.EndTokens()),
-            new Command.Sync(1, true))) {
+            new Command.Auth<>(new AuthCommand.EndTokens()))) {
       assertThatThrownBy(() -> CommandCodec.encode(command, Caller.INTERNAL))
           .isInstanceOf(IllegalArgumentException.class);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
+import dev.rowan.store.StoreConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,17 +30,17 @@ class AuthOptionsTest {
     ServerConfig config = serve().config();
 
     assertThat(config.auth().jwt()).isNull();
-    assertThat(config.auth().simpleTokenTtl()).isEqualTo(Duration.ofMinutes(5));
-    assertThat(config.number(Flag.BCRYPT_COST)).isEqualTo(10);
+    assertThat(config.store().simpleTokenTtl()).isEqualTo(Duration.ofMinutes(5));
+    assertThat(config.auth().bcryptCost()).isEqualTo(10);
     assertThat(config.isOn(Flag.CLIENT_CERT_AUTH)).isFalse();
   }
 
   @ParameterizedTest
   @CsvSource({"0, 300", "1, 1", "86400, 86400"})
   void tokenTtlIsInSeconds(String given, long seconds) throws UsageException {
-    ServerConfig.Auth auth = serve("--auth-token-ttl=" + given).config().auth();
+    StoreConfig store = serve("--auth-token-ttl=" + given).config().store();
 
-    assertThat(auth.simpleTokenTtl()).isEqualTo(Duration.ofSeconds(seconds));
+    assertThat(store.simpleTokenTtl()).isEqualTo(Duration.ofSeconds(seconds));
   }
 
   @ParameterizedTest

@@ -72,7 +72,7 @@ class ConfigFileTest {
     ServerConfig config = serve.config();
     assertThat(config.endpoint()).isEqualTo(new Endpoint.Sqlite(Path.of("a.rowan/rowan.db")));
     assertThat(config.limits().txnOpsMax()).isEqualTo(1000);
-    assertThat(config.limits().quotaBytes()).isEqualTo(8_589_934_592L);
+    assertThat(config.store().quotaBytes()).isEqualTo(8_589_934_592L);
     assertThat(config.isOn(Flag.ENABLE_GRPC_GATEWAY)).isFalse();
     assertThat(config.isOn(Flag.UNSAFE_NO_FSYNC)).isTrue();
     assertThat(serve.notes())

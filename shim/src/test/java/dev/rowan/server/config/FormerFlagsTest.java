@@ -24,8 +24,8 @@ class FormerFlagsTest {
             "--experimental-warning-apply-duration 2s"
                 + " --experimental-watch-progress-notify-interval=5s");
 
-    assertThat(serve.config().duration(Flag.WARNING_APPLY_DURATION)).hasSeconds(2);
-    assertThat(serve.config().duration(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL)).hasSeconds(5);
+    assertThat(serve.config().monitoring().slowCommit()).hasSeconds(2);
+    assertThat(serve.config().store().progressInterval()).hasSeconds(5);
     assertThat(serve.notes()).isEmpty();
   }
 

@@ -30,13 +30,13 @@ class OptionsTest {
         .isEqualTo(new Endpoint.Sqlite(Path.of("default.rowan", "rowan.db")));
     assertThat(config.addresses().listen()).containsExactly(URI.create("http://127.0.0.1:2379"));
     assertThat(config.addresses().metrics()).isEmpty();
-    assertThat(config.limits()).isEqualTo(new Limits(128, 1_572_864, Integer.MAX_VALUE, 0));
+    assertThat(config.limits()).isEqualTo(new Limits(128, 1_572_864, Integer.MAX_VALUE));
     assertThat(config.limits().messageBytesMax()).isEqualTo(2_097_152);
     assertThat(config.timing().requestTimeout()).isEqualTo(Duration.ofSeconds(7));
     assertThat(config.timing().leaseTtlMin()).isEqualTo(Duration.ofSeconds(2));
     assertThat(config.isOn(Flag.UNSAFE_NO_FSYNC)).isFalse();
-    assertThat(config.duration(Flag.WARNING_UNARY_REQUEST_DURATION)).hasMillis(300);
-    assertThat(config.duration(Flag.WARNING_APPLY_DURATION)).hasMillis(100);
+    assertThat(config.monitoring().slowCall()).hasMillis(300);
+    assertThat(config.monitoring().slowCommit()).hasMillis(100);
   }
 
   @Test
@@ -45,8 +45,8 @@ class OptionsTest {
 
     ServerConfig config = serve(line).config();
 
-    assertThat(config.duration(Flag.WARNING_UNARY_REQUEST_DURATION)).hasSeconds(2);
-    assertThat(config.duration(Flag.WARNING_APPLY_DURATION)).isZero();
+    assertThat(config.monitoring().slowCall()).hasSeconds(2);
+    assertThat(config.monitoring().slowCommit()).isZero();
     assertThatThrownBy(() -> serve("--warning-apply-duration=-1s"))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("is not a duration");
@@ -71,7 +71,7 @@ class OptionsTest {
             ? new Retention.Period(Duration.ofMillis(millis))
             : revisions > 0 ? new Retention.Revisions(revisions) : new Retention.Everything();
 
-    assertThat(serve(line).config().retention()).isEqualTo(expected);
+    assertThat(serve(line).config().store().compaction().retention()).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -185,7 +185,7 @@ class OptionsTest {
     "--quota-backend-bytes 8589934592, 8589934592"
   })
   void aQuotaIsAnyNumber(String line, long quotaBytes) throws UsageException {
-    assertThat(serve(line).config().limits().quotaBytes()).isEqualTo(quotaBytes);
+    assertThat(serve(line).config().store().quotaBytes()).isEqualTo(quotaBytes);
   }
 
   @ParameterizedTest

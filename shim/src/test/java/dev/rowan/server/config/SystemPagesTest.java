@@ -63,7 +63,8 @@ class SystemPagesTest {
     Invocation.Serve serve = (Invocation.Serve) CommandLine.parse(List.of(), variables, false);
 
     assertThat(serve.notes()).isEmpty();
-    assertThat(serve.config().retention()).isEqualTo(new Retention.Period(Duration.ofHours(1)));
+    assertThat(serve.config().store().compaction().retention())
+        .isEqualTo(new Retention.Period(Duration.ofHours(1)));
   }
 
   /** The command and the variables of Milvus' own file, of which the page changes the image. */
@@ -83,8 +84,9 @@ class SystemPagesTest {
         (Invocation.Serve) CommandLine.parse(List.of(command.split(" ", -1)), variables, false);
 
     assertThat(serve.config().endpoint()).isEqualTo(new Endpoint.Sqlite(Path.of("/etcd/rowan.db")));
-    assertThat(serve.config().retention()).isEqualTo(new Retention.Revisions(1000));
-    assertThat(serve.config().limits().quotaBytes()).isEqualTo(4L << 30);
+    assertThat(serve.config().store().compaction().retention())
+        .isEqualTo(new Retention.Revisions(1000));
+    assertThat(serve.config().store().quotaBytes()).isEqualTo(4L << 30);
     Object override = files(FOLDER.resolve("milvus.md")).getFirst();
     assertThat(in(override, "services", "etcd", "user")).isEqualTo("0:0");
     assertThat(in(override, "services", "etcd", "image").toString()).contains("/rowan:");

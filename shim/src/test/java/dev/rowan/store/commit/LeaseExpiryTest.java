@@ -41,7 +41,7 @@ final class LeaseExpiryTest {
 
   private Command.ExpireLeases looked(LeaseExpiry expiry) {
     carriedOut.clear();
-    expiry.expire();
+    expiry.expire(true);
     assertThat(carriedOut).hasSize(1);
     return (Command.ExpireLeases) carriedOut.getFirst();
   }
@@ -50,18 +50,18 @@ final class LeaseExpiryTest {
   void theLeaderOfAQuorumRenewsAllOnceATerm() {
     LeaseExpiry expiry = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
 
-    assertThat(looked(expiry).leaderAnew()).isTrue();
-    assertThat(looked(expiry).leaderAnew()).isFalse();
+    assertThat(looked(expiry).newLeader()).isTrue();
+    assertThat(looked(expiry).newLeader()).isFalse();
     term = 3;
-    assertThat(looked(expiry).leaderAnew()).isTrue();
-    assertThat(looked(expiry).leaderAnew()).isFalse();
+    assertThat(looked(expiry).newLeader()).isTrue();
+    assertThat(looked(expiry).newLeader()).isFalse();
   }
 
   @Test
   void whoDoesNotLeadAQuorumEndsNone() {
     leads = false;
 
-    new LeaseExpiry(new Standing(), () -> term, carriedOut::add).expire();
+    new LeaseExpiry(new Standing(), () -> term, carriedOut::add).expire(true);
 
     assertThat(carriedOut).isEmpty();
   }
@@ -76,7 +76,18 @@ final class LeaseExpiryTest {
 
     assertThat(leaders.overdue()).isZero();
     assertThat(others.overdue()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
-    assertThat(leaders.leaderAnew()).isFalse();
-    assertThat(others.leaderAnew()).isFalse();
+    assertThat(leaders.newLeader()).isFalse();
+    assertThat(others.newLeader()).isFalse();
+  }
+
+  @Test
+  void storeWithoutLeasesGetsNoCommandExceptThatOfANewLeader() {
+    LeaseExpiry elected = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
+
+    new LeaseExpiry(new Standing(), null, carriedOut::add).expire(false);
+    elected.expire(false);
+    elected.expire(false);
+
+    assertThat(carriedOut).containsExactly(new Command.ExpireLeases(500, Duration.ZERO, true));
   }
 }

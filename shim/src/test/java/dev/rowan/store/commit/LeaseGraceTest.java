@@ -32,12 +32,12 @@ final class LeaseGraceTest {
     awaitMoreThanItsTime();
     grace.failed();
 
-    grace.excuse();
+    grace.extendLeases();
 
     assertThat(leases.ended(lease)).isFalse();
-    assertThat(grace.lasts()).isTrue();
+    assertThat(grace.inOutage()).isTrue();
     grace.committed();
-    assertThat(grace.lasts()).isFalse();
+    assertThat(grace.inOutage()).isFalse();
     assertThat(leases.ended(lease)).isFalse();
   }
 
@@ -49,28 +49,28 @@ final class LeaseGraceTest {
     grace.workEnds();
 
     grace.workBegins();
-    grace.excuse();
+    grace.extendLeases();
 
     assertThat(leases.ended(lease)).isFalse();
-    assertThat(grace.lasts()).isTrue();
+    assertThat(grace.inOutage()).isTrue();
   }
 
   @Test
   void silenceIsExcusedUntilSomethingIsHeard() {
     Lease lease = lease();
-    grace.asked();
+    grace.headRequested();
     awaitMoreThanItsTime();
     grace.workBegins();
-    grace.excuse();
+    grace.extendLeases();
     assertThat(leases.ended(lease)).isFalse();
-    assertThat(grace.lasts()).as("no append need show that it is over").isFalse();
+    assertThat(grace.inOutage()).as("no append need show that it is over").isFalse();
 
-    grace.heard();
+    grace.headReceived();
 
     await()
         .until(() -> {
           grace.workBegins();
-          grace.excuse();
+          grace.extendLeases();
           return leases.ended(lease);
         });
   }
@@ -83,10 +83,10 @@ final class LeaseGraceTest {
     awaitMoreThanItsTime();
 
     grace.workBegins();
-    grace.excuse();
+    grace.extendLeases();
 
     assertThat(leases.ended(lease)).isTrue();
-    assertThat(grace.lasts()).isFalse();
+    assertThat(grace.inOutage()).isFalse();
   }
 
   /** A quorum's leader that is replaced sees no append, and may lead again days later. */
@@ -99,9 +99,9 @@ final class LeaseGraceTest {
 
     grace.notAppending();
 
-    assertThat(grace.lasts()).isFalse();
+    assertThat(grace.inOutage()).isFalse();
     grace.workBegins();
-    grace.excuse();
+    grace.extendLeases();
     assertThat(leases.ended(lease)).isTrue();
   }
 }

@@ -22,7 +22,6 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
-import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -176,10 +174,8 @@ final class RefusedRequestTest {
             log,
             loaded,
             Identity.of(loaded.head().clusterId(), 1, 2),
-            (view, changes) -> {},
-            new Metrics("test"),
             Duration.ofSeconds(30),
-            Assertions::fail);
+            SmallStore.host());
     sequencer.start();
     return sequencer;
   }

@@ -21,7 +21,6 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
-import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -185,10 +183,8 @@ final class SequencerOutageTest {
             failing,
             loaded,
             Identity.of(loaded.head().clusterId(), 1, 2),
-            (view, changes) -> {},
-            new Metrics("test"),
             timeout,
-            Assertions::fail);
+            SmallStore.host());
     sequencer.start();
     return sequencer;
   }

@@ -17,13 +17,15 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.telemetry.metrics.Metrics;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -93,17 +95,33 @@ public final class SmallStore implements AutoCloseable {
             log,
             state,
             Identity.of(state.head().clusterId(), 1, 2),
-            (view, changes) -> listener.accept(view, changes),
-            new Metrics("test"),
             CALL_MAX,
-            fatal);
+            Host.of(MemoryBudget.ofHeap(), fatal));
+    state.publishTo((view, changes) -> listener.accept(view, changes));
     if (history != null) {
       sequencer.keepIn(history);
     }
     sequencer.start();
   }
 
-  /** Told of later commits. */
+  /** A host that fails the test if its store fails. */
+  public static Host host() {
+    return Host.of(MemoryBudget.ofHeap(), Assertions::fail);
+  }
+
+  /** Runs a step of pruning. */
+  public Sequencer.Pruned prune(Garbage garbage, int from, int to, long compactRevision) {
+    return await(sequencer.prune(garbage, from, to, compactRevision));
+  }
+
+  /** Deletes rows of the history between two batches, and returns their number. */
+  public int expire(long throughEnd, int rowsMax) {
+    return await(
+        sequencer.runBetweenBatches(
+            () -> Objects.requireNonNull(log.history()).expire(throughEnd, rowsMax)));
+  }
+
+  /** Sets who receives later commits. */
   public void listen(BiConsumer<KeyIndexView, List<Change>> newListener) {
     listener = newListener;
   }
@@ -185,7 +203,7 @@ public final class SmallStore implements AutoCloseable {
     long compactRevision = view().compactRevision();
     Garbage garbage = garbage(rowsMax);
     if (garbage.ids().length > 0) {
-      run(new Command.Prune(garbage, 0, garbage.units(), compactRevision));
+      prune(garbage, 0, garbage.units(), compactRevision);
     }
   }
 

@@ -184,7 +184,7 @@ class PrunerTest {
           };
       Reply reply = new Reply();
 
-      try (var _ = pruner.hold()) {
+      try (var _ = pruner.hold("test", Duration.ofHours(1))) {
         pruner.afterPruning(failing).onNext("compacted");
         pruner.afterPruning(reply).onNext("compacted");
       }
@@ -214,14 +214,19 @@ class PrunerTest {
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       Pruner pruner = pruner(store, timer, 100);
       store.put("a", "1");
+      timer.setRemoveOnCancelPolicy(true);
       store.put("a", "2");
       long[] replaced = {RowId.of(2, 0)};
 
-      try (var _ = pruner.hold()) {
-        pruner.hold().close();
+      try (var _ = pruner.hold("test", Duration.ofHours(1))) {
+        pruner.hold("test", Duration.ofHours(1)).close();
         store.compact(3);
         pruner.compacted();
-        assertThat(timer.getTaskCount()).isZero();
+        Reply earlier = new Reply();
+        pruner.afterPruning(earlier).onNext("compacted");
+        await().until(() -> timer.getQueue().size() == 1 && timer.getActiveCount() == 0);
+        assertThat(earlier.completed).isFalse();
+        assertThat(store.log.rows(replaced).getFirst()).isNotNull();
       }
 
       await().until(() -> store.log.rows(replaced).getFirst() == null);

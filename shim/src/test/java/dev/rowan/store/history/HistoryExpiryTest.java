@@ -10,9 +10,9 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,7 +128,9 @@ class HistoryExpiryTest {
       await().until(() -> history(store).state().bytes() <= quota);
       History.State left = history(store).state();
       assertThat(left.bytes()).isPositive();
-      PastStore past = new PastStore(store.log, store.state.index(), store.state.values(), null);
+      PastStore past =
+          new PastStore(
+              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
       assertThat(PastModel.read(past, left.completeFrom(), 10))
           .containsExactly("a=value " + (left.completeFrom() - 2));
     }
@@ -215,7 +217,7 @@ class HistoryExpiryTest {
 
       expiry(store, config, Runnable::run, timer, clock).check();
 
-      store.run(new Command.ExpireHistory(0, 1)); // runs after whatever the check submitted
+      store.expire(0, 1); // runs after whatever the check submitted
       assertThat(history(store).state()).isEqualTo(before);
     }
   }

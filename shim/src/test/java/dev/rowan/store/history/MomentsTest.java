@@ -13,7 +13,6 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,7 +117,7 @@ class MomentsTest {
       store.put("a", "3");
       store.compact(4);
       store.prune(10);
-      var _ = store.run(new Command.ExpireHistory(4, 10));
+      var _ = store.expire(4, 10);
       PastStore past = past(store, ALL);
 
       assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))

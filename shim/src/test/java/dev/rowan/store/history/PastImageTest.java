@@ -8,7 +8,6 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,7 +61,7 @@ class PastImageTest {
   void aMomentThatExpiresMeanwhileIsRefused() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
       PastImage image = begin(store);
-      var _ = store.run(new Command.ExpireHistory(5, 10));
+      var _ = store.expire(5, 10);
 
       assertThatThrownBy(() -> rows(image)).hasMessageContaining("expired meanwhile");
     }

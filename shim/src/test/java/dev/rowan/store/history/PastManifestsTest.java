@@ -11,6 +11,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -29,7 +30,9 @@ class PastManifestsTest {
   @BeforeEach
   void open() throws Exception {
     store = SmallStore.keeping(folder);
-    past = new PastStore(store.log, store.state.index(), store.state.values(), null);
+    past =
+        new PastStore(
+            store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
   }
 
   @AfterEach
@@ -91,7 +94,7 @@ class PastManifestsTest {
   void theTextOfALongDocumentTakesMemoryAndComesInParts() throws Exception {
     store.put(KEY, configMap("😀".repeat(600_000)));
     store.delete(KEY);
-    Semaphore memory = PastManifests.memory();
+    Semaphore memory = new Semaphore(1 << 17);
     int allKib = memory.availablePermits();
     PastManifests manifests = new PastManifests(past, deleted(), _ -> true, memory);
     String document = read(manifests).getFirst();

@@ -8,7 +8,6 @@ import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.index.Garbage;
 import java.util.ArrayList;
@@ -89,7 +88,7 @@ final class PastModel {
   static void prune(SmallStore store, KeptKeys kept) {
     long compacted = store.view().compactRevision();
     Garbage garbage = store.view().garbage(compacted, null, Integer.MAX_VALUE, kept::keeps);
-    var _ = store.run(new Command.Prune(garbage, 0, garbage.ids().length, compacted));
+    var _ = store.prune(garbage, 0, garbage.ids().length, compacted);
   }
 
   /** Reads a state page by page, as {@link #at} gives it. */

@@ -9,9 +9,9 @@ import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,8 @@ class PastStoreTest {
   @TempDir Path folder;
 
   static PastStore past(SmallStore store, HistoryConfig config) {
-    return new PastStore(store.log, store.state.index(), store.state.values(), config);
+    return new PastStore(
+        store.log, store.state.index(), store.state.values(), config, MemoryBudget.ofHeap());
   }
 
   private static Moment revision(long revision) {
@@ -123,7 +124,7 @@ class PastStoreTest {
       int from = 0;
       while (from < garbage.units()) {
         int to = Math.min(garbage.units(), from + 1 + random.nextInt(5));
-        store.run(new Command.Prune(garbage, from, to, revision));
+        store.prune(garbage, from, to, revision);
         from = to;
       }
     }
@@ -137,7 +138,9 @@ class PastStoreTest {
       store.put("a", "3");
       store.compact(4);
       store.prune(10);
-      PastStore past = new PastStore(store.log, store.state.index(), store.state.values(), null);
+      PastStore past =
+          new PastStore(
+              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
 
       assertThat(PastModel.read(past, 4, 10)).containsExactly("a=3");
       assertThatThrownBy(() -> past.range(everything().setAt(revision(3)).build()))
@@ -177,7 +180,11 @@ class PastStoreTest {
       PastModel.prune(store, WITHOUT_EVENTS);
       PastStore past =
           new PastStore(
-              store.log, store.state.index(), new ValueCache(store.log, CACHE_BYTES), ALL);
+              store.log,
+              store.state.index(),
+              new ValueCache(store.log, CACHE_BYTES),
+              ALL,
+              MemoryBudget.ofHeap());
 
       assertThat(PastModel.readSince(past, 1, 10))
           .containsExactly("5 -/pods/a=1", "4 /pods/a=1", "3 /events/a=2");
@@ -195,7 +202,11 @@ class PastStoreTest {
       PastModel.prune(store, new KeptKeys(List.of()));
       PastStore past =
           new PastStore(
-              store.log, store.state.index(), new ValueCache(store.log, CACHE_BYTES), null);
+              store.log,
+              store.state.index(),
+              new ValueCache(store.log, CACHE_BYTES),
+              null,
+              MemoryBudget.ofHeap());
 
       assertThat(PastModel.readSince(past, 0, 10)).containsExactly("4 a=3");
       assertThatThrownBy(() -> past.range(only("a").setAt(revision(3)).build()))
@@ -232,7 +243,9 @@ class PastStoreTest {
       store.put("b", "2");
       store.compact(4);
       store.prune(10);
-      PastStore past = new PastStore(store.log, store.state.index(), store.state.values(), null);
+      PastStore past =
+          new PastStore(
+              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
 
       assertThat(past.range(only("a").setAt(revision(2)).build()).getRowsCount()).isEqualTo(1);
       assertThatThrownBy(() -> past.range(only("b").setAt(revision(3)).build()))

@@ -7,6 +7,7 @@ import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.ValueForm;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +16,8 @@ class RowFormsTest {
   @TempDir Path folder;
 
   private static PastStore past(SmallStore store) {
-    return new PastStore(store.log, store.state.index(), store.state.values(), null);
+    return new PastStore(
+        store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
   }
 
   private static HistoryRangeRequest.Builder everything() {

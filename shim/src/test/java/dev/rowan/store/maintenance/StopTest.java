@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
@@ -27,7 +26,7 @@ class StopTest {
     CountDownLatch end = new CountDownLatch(1);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       SmallStore store = new SmallStore(defragmentingUntil(end, begun, log));
-      CompletableFuture<Boolean> answer = store.sequencer.submit(new Command.Defragment());
+      CompletableFuture<Boolean> answer = store.sequencer.runBetweenBatches(store.log::defragment);
       begun.await();
 
       store.sequencer.close();

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Assertions;
 
 /** A {@link SmallStore} with a watch hub and the Watch service, for clients in this process. */
 final class SmallHub implements AutoCloseable {
@@ -49,7 +48,7 @@ final class SmallHub implements AutoCloseable {
                 identity, store.state.index(), values, new Metrics("test"), EVENT_BYTES_MAX),
             readers,
             progressInterval,
-            Assertions::fail);
+            SmallStore.host());
     hub.start();
     store.listen((view, changes) -> {
       changes.forEach(values::add);
@@ -57,13 +56,7 @@ final class SmallHub implements AutoCloseable {
     });
     var auth = new AuthStore(new SimpleTokens(CALL_MAX, System::nanoTime, false));
     var gate =
-        new ReadGate(
-            store.log,
-            store.state.index(),
-            store.sequencer,
-            CALL_MAX,
-            () -> Runnable::run,
-            Assertions::fail);
+        new ReadGate(store.log, store.state.index(), store.sequencer, CALL_MAX, SmallStore.host());
     var service =
         new WatchService(
             identity, new Authenticator(auth, null, store.sequencer), gate, hub, MESSAGE_BYTES_MAX);

@@ -23,11 +23,12 @@ class ResourceMetricsTest {
     AtomicInteger calls = new AtomicInteger();
     Metrics metrics = new Metrics("test");
     metrics
-        .gauges()
-        .bindResources(() -> {
-          calls.incrementAndGet();
-          return List.of(PODS);
-        });
+        .registry()
+        .register(
+            new ResourceMetrics(() -> {
+              calls.incrementAndGet();
+              return List.of(PODS);
+            }));
     ByteString.Output text = ByteString.newOutput();
 
     PrometheusTextFormatWriter.create().write(text, metrics.registry().scrape());

@@ -9,63 +9,62 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-final class CommitDelayTest {
+final class BacklogTest {
   private static final long MILLISECOND = Duration.ofMillis(1).toNanos();
 
-  private final Backlog backlog = new Backlog();
-  private final CommitDelay delay = new CommitDelay(backlog);
+  private final Backlog backlog = new Backlog(1 << 20);
 
   @Test
   void whoQueuedDuringAnAppendWaitsForThoseWhomItAnswered() {
     queue(32);
 
-    delay.committed(32, MILLISECOND);
+    backlog.committed(32, MILLISECOND);
 
-    assertThat(delay.wanted()).isEqualTo(31 + 28);
+    assertThat(backlog.wanted()).isEqualTo(31 + 28);
   }
 
   @Test
   void nobodyIsWaitedForIfNobodyQueued() {
-    delay.committed(1, MILLISECOND);
+    backlog.committed(1, MILLISECOND);
 
-    assertThat(delay.wanted()).isZero();
+    assertThat(backlog.wanted()).isZero();
   }
 
   @Test
   void twoClientsAreNotMadeToWaitForEachOther() {
     queue(1);
 
-    delay.committed(1, MILLISECOND);
+    backlog.committed(1, MILLISECOND);
 
-    assertThat(delay.wanted()).isZero();
+    assertThat(backlog.wanted()).isZero();
   }
 
   @Test
   void theWaitEndsOnceTheyAreBack() throws InterruptedException {
     queue(10);
-    delay.committed(10, Duration.ofDays(1).toNanos());
+    backlog.committed(10, Duration.ofDays(1).toNanos());
     assertThat(backlog.poll(Duration.ZERO)).isNotNull();
     queue(9);
 
-    delay.await();
-    delay.committed(19, MILLISECOND);
+    backlog.awaitMore();
+    backlog.committed(19, MILLISECOND);
 
-    assertThat(delay.wanted()).isEqualTo(17 + 17);
+    assertThat(backlog.wanted()).isEqualTo(17 + 17);
   }
 
   @Test
   void afterAWaitInVainBatchesAreAppendedAtOnceForAWhile() {
     queue(1);
-    delay.committed(32, MILLISECOND);
+    backlog.committed(32, MILLISECOND);
 
-    delay.await();
-    delay.committed(32, MILLISECOND);
+    backlog.awaitMore();
+    backlog.committed(32, MILLISECOND);
 
-    assertThat(delay.wanted()).isZero();
+    assertThat(backlog.wanted()).isZero();
     for (int batch = 1; batch < 32; batch++) {
-      delay.committed(32, MILLISECOND);
+      backlog.committed(32, MILLISECOND);
     }
-    assertThat(delay.wanted()).isEqualTo(28);
+    assertThat(backlog.wanted()).isEqualTo(28);
   }
 
   private void queue(int commands) {

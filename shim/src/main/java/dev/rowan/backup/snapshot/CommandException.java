@@ -3,14 +3,14 @@ package dev.rowan.backup.snapshot;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot, copy or import failed. The message tells the user why, in one line. */
-public final class SnapshotException extends Exception {
+public final class CommandException extends Exception {
   private static final long serialVersionUID = 1;
 
-  public SnapshotException(String message) {
+  public CommandException(String message) {
     this(message, null);
   }
 
-  public SnapshotException(String message, @Nullable Throwable cause) {
+  public CommandException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
 }

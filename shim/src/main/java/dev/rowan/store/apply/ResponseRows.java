@@ -6,7 +6,6 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * memory is refused, so that it cannot end the process. Close it once the answer is sent: from then
  * on it counts as its connection's memory. For one thread.
  */
-public final class AnswerRows implements AutoCloseable {
+public final class ResponseRows implements AutoCloseable {
   /** Rows of a piece: about as many as a page that clients ask for. */
   static final int PIECE_ROWS = 1_000;
 
@@ -24,18 +23,8 @@ public final class AnswerRows implements AutoCloseable {
   /** Rows that are read whatever their size: 12 MiB if all values have the greatest size. */
   private static final int PIECE_ROWS_MIN = 8;
 
-  /**
-   * gRPC's largest message, or half of the heap if that is less. With more, {@link
-   * dev.rowan.net.grpc.ConnectionMemory} would cut the connection.
-   */
-  public static final long BYTES_MAX =
-      Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 2);
-
   /** An answer below this part of the limit is made even while large ones take all memory. */
   private static final int SMALL_PART = 64;
-
-  /** Bytes of all answers of this process that are being made. */
-  private static final AtomicLong HELD = new AtomicLong();
 
   private final ValueCache values;
   private final Runnable progress;
@@ -59,8 +48,8 @@ public final class AnswerRows implements AutoCloseable {
     }
   }
 
-  public AnswerRows(ValueCache values, Runnable progress) {
-    this(values, progress, BYTES_MAX);
+  public ResponseRows(ValueCache values, Runnable progress) {
+    this(values, progress, values.responseBytesMax);
   }
 
   /**
@@ -68,7 +57,7 @@ public final class AnswerRows implements AutoCloseable {
    *
    * @param progress runs after each piece, so that a long answer does not time out
    */
-  public AnswerRows(ValueCache values, Runnable progress, long bytesMax) {
+  public ResponseRows(ValueCache values, Runnable progress, long bytesMax) {
     this.values = values;
     this.progress = progress;
     this.bytesMax = bytesMax;
@@ -107,7 +96,7 @@ public final class AnswerRows implements AutoCloseable {
   /** Refuses an answer that is too large, in the words of etcd's gRPC library. */
   private void count(long more) {
     bytes += more;
-    long held = HELD.addAndGet(more);
+    long held = values.responseBytes.addAndGet(more);
     if (bytes > bytesMax) {
       String text =
           "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")";
@@ -125,7 +114,7 @@ public final class AnswerRows implements AutoCloseable {
 
   @Override
   public void close() {
-    HELD.addAndGet(-bytes);
+    values.responseBytes.addAndGet(-bytes);
     bytes = 0;
   }
 }

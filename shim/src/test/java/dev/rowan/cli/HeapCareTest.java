@@ -1,4 +1,4 @@
-package dev.rowan.server;
+package dev.rowan.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

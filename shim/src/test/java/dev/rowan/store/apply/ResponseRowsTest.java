@@ -8,6 +8,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.MemoryBudget;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class AnswerRowsTest {
-  private static final int ROWS = 2 * AnswerRows.PIECE_ROWS + 1;
+class ResponseRowsTest {
+  private static final int ROWS = 2 * ResponseRows.PIECE_ROWS + 1;
 
   @TempDir Path folder;
   private final AtomicInteger pieces = new AtomicInteger();
@@ -29,7 +30,7 @@ class AnswerRowsTest {
   @BeforeEach
   void fill() throws Exception {
     log = Endpoint.parse("", folder).open(true);
-    values = new ValueCache(log);
+    values = new ValueCache(log, MemoryBudget.ofHeap());
     for (long id : ids) {
       values.add(new Change(id, row(id), 0));
     }
@@ -50,17 +51,17 @@ class AnswerRowsTest {
 
   @Test
   void allRowsAreReadInOrderAndEachPieceIsProgress() throws Exception {
-    try (AnswerRows rows = new AnswerRows(values, pieces::incrementAndGet)) {
+    try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet)) {
       assertThat(rows.read(ids))
           .extracting(KeyValue::getKey)
-          .containsExactlyElementsOf(LongStream.of(ids).mapToObj(AnswerRowsTest::key).toList());
+          .containsExactlyElementsOf(LongStream.of(ids).mapToObj(ResponseRowsTest::key).toList());
     }
     assertThat(pieces).hasValue(3);
   }
 
   @Test
   void answerForWhichThereIsNoMemoryIsRefusedBeforeAllOfItIsRead() {
-    try (AnswerRows rows = new AnswerRows(values, pieces::incrementAndGet, 1_000)) {
+    try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet, 1_000)) {
       assertThatThrownBy(() -> rows.read(ids))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageMatching(
@@ -73,14 +74,14 @@ class AnswerRowsTest {
   @Test
   void answersThatHaveNoRoomTogetherWaitForEachOther() throws Exception {
     long bytes = ValueCache.heapBytes(values.cached(ids));
-    try (AnswerRows first = new AnswerRows(values, pieces::incrementAndGet)) {
+    try (ResponseRows first = new ResponseRows(values, pieces::incrementAndGet)) {
       assertThat(first.read(ids)).hasSize(ROWS);
-      try (AnswerRows second = new AnswerRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
+      try (ResponseRows second = new ResponseRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
         assertThatThrownBy(() -> second.read(ids))
             .hasMessage("UNKNOWN: etcdserver: too many requests");
       }
     }
-    try (AnswerRows second = new AnswerRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
+    try (ResponseRows second = new ResponseRows(values, pieces::incrementAndGet, 2 * bytes - 1)) {
       assertThat(second.read(ids)).hasSize(ROWS);
     }
   }
@@ -88,8 +89,8 @@ class AnswerRowsTest {
   @Test
   void smallAnswerIsMadeWhileLargeOnesTakeAllMemory() throws Exception {
     long bytes = ValueCache.heapBytes(values.cached(ids));
-    try (AnswerRows large = new AnswerRows(values, () -> {}, bytes);
-        AnswerRows small = new AnswerRows(values, () -> {}, bytes)) {
+    try (ResponseRows large = new ResponseRows(values, () -> {}, bytes);
+        ResponseRows small = new ResponseRows(values, () -> {}, bytes)) {
       assertThat(large.read(ids)).hasSize(ROWS);
 
       assertThat(small.read(new long[] {ids[0]})).containsExactly(row(ids[0]));

@@ -1,18 +1,20 @@
-package dev.rowan.server;
+package dev.rowan.cli;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
  * Starts a concurrent collection each time the heap's old generation has grown by a third. Each
  * update makes garbage there: the value that it replaces. By itself, G1 collects it when the heap
  * is full, and on a busy machine the heap has grown to several times its usual size by then. Runs
- * on the timer thread.
+ * on a thread of its own.
  */
-final class HeapCare {
+public final class HeapCare {
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
   /** Bytes of growth that don't matter. */
@@ -28,7 +30,7 @@ final class HeapCare {
    * Cares for a heap.
    *
    * @param usedBytes of the old generation
-   * @param collect starts a collection, without waiting for it
+   * @param collect collects
    */
   HeapCare(LongSupplier usedBytes, Runnable collect) {
     this.usedBytes = usedBytes;
@@ -36,13 +38,15 @@ final class HeapCare {
   }
 
   /** Checks the heap periodically, if the JVM has the flags of jvm.options. */
-  static void start(Threads threads) {
+  public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("G1 Old Gen") && collectsConcurrently()) {
-        HeapCare care =
-            new HeapCare(
-                () -> pool.getUsage().getUsed(), () -> threads.collecting.execute(System::gc));
-        threads.every(PERIOD, care::check);
+        HeapCare care = new HeapCare(() -> pool.getUsage().getUsed(), System::gc);
+        var _ =
+            Executors.newSingleThreadScheduledExecutor(
+                    Thread.ofPlatform().name("rowan-collector").daemon().factory())
+                .scheduleWithFixedDelay(
+                    care::check, PERIOD.toSeconds(), PERIOD.toSeconds(), TimeUnit.SECONDS);
       }
     }
   }

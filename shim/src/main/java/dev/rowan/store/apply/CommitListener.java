@@ -1,6 +1,5 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.apply;
 
-import dev.rowan.store.apply.Change;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.List;
 

@@ -1,0 +1,74 @@
+package dev.rowan.quorum;
+
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.quorum.members.QuorumMembers;
+import dev.rowan.store.Cluster;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.host.Threads;
+import dev.rowan.telemetry.metrics.Metrics;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A quorum as the cluster of a store. Each member has a copy of its own, and the leader appends.
+ */
+public final class QuorumCluster implements Cluster {
+  private final Quorum quorum;
+  private final Supplier<List<String>> clientUrls;
+  private final Duration requestTimeout;
+  private @Nullable QuorumMembers members;
+  private @Nullable Identity identity;
+
+  /**
+   * Describes this member.
+   *
+   * @param clientUrls where clients reach this member; may change, so it is called periodically
+   */
+  public QuorumCluster(Quorum quorum, Supplier<List<String>> clientUrls, Duration requestTimeout) {
+    this.quorum = quorum;
+    this.clientUrls = clientUrls;
+    this.requestTimeout = requestTimeout;
+  }
+
+  /** The members, once the store is loaded. */
+  public QuorumMembers members() {
+    return Objects.requireNonNull(members);
+  }
+
+  /** Does nothing: {@link Quorum#open} has joined. */
+  @Override
+  public void join(RevisionLog log) {}
+
+  @Override
+  public Role role(StoreState state, Threads threads) {
+    members = quorum.members(clientUrls, requestTimeout, threads.timer);
+    identity = members.identity(state.head().clusterId());
+    return new Role(identity, members.leadership(), true);
+  }
+
+  @Override
+  public void start(Sequencer sequencer, Threads threads, Metrics metrics) {
+    quorum.bind(metrics);
+    quorum.serve(sequencer, Objects.requireNonNull(identity), requestTimeout);
+    members().start(threads::every);
+  }
+
+  /** Does nothing: a member that stops stays a member. */
+  @Override
+  public void leave() {}
+
+  @Override
+  public Duration pruneDelay(boolean awaited) {
+    return Duration.ZERO;
+  }
+
+  @Override
+  public boolean expiresHistory() {
+    return true;
+  }
+}

@@ -1,0 +1,102 @@
+package dev.rowan.store;
+
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.cluster.InstanceLeadership;
+import dev.rowan.store.cluster.Instances;
+import dev.rowan.store.commit.LogPoller;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.host.Threads;
+import dev.rowan.telemetry.metrics.Metrics;
+import dev.rowan.telemetry.metrics.Registrar;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The instances that share a database, or the only instance of a file. */
+public final class InstanceCluster implements Cluster {
+  /** How long after a compaction an instance prunes the rest if it doesn't lead. */
+  private static final Duration FOLLOWER_PRUNE_DELAY = Duration.ofMinutes(1);
+
+  private final String name;
+  private final String place;
+  private final Supplier<List<String>> clientUrls;
+  private volatile @Nullable Instances instances;
+  private long memberId;
+  private long term;
+
+  /**
+   * Describes this instance.
+   *
+   * @param place tells apart instances of a shared log that have the same name
+   * @param clientUrls where clients reach this instance; called for each announcement
+   */
+  public InstanceCluster(String name, String place, Supplier<List<String>> clientUrls) {
+    this.name = name;
+    this.place = place;
+    this.clientUrls = clientUrls;
+  }
+
+  /** The live instances, once this one has joined. */
+  public Instances instances() {
+    return Objects.requireNonNull(instances);
+  }
+
+  @Override
+  public void join(RevisionLog log) throws LogException {
+    memberId = Identity.memberId(log.head().clusterId(), log.shared() ? name + place : name);
+    instances = Instances.join(log, memberId, name, clientUrls);
+  }
+
+  @Override
+  public Role role(StoreState state, Threads threads) {
+    term = state.newestTerm() + 1;
+    Identity identity = Identity.of(state.head().clusterId(), memberId, term);
+    LongSupplier position = () -> state.index().view().position();
+    return new Role(identity, new InstanceLeadership(identity, instances(), position), false);
+  }
+
+  @Override
+  public void start(Sequencer sequencer, Threads threads, Metrics metrics) {
+    Registrar register = metrics.register();
+    register.counter(
+        "Always 0 without a quorum.", () -> 0, "etcd_server_heartbeat_send_failures_total");
+    register.gauge(
+        "Always 0 without a quorum.", () -> 0, "etcd_server_snapshot_apply_in_progress_total");
+    // If this fails, the next start has the same term, which only response headers show.
+    var _ = sequencer.submit(new Command.BeginTerm(term));
+    if (instances().shared()) {
+      threads.every(Instances.ANNOUNCE_PERIOD, threads.onReader(instances()::announceAgain)::start);
+    }
+  }
+
+  @Override
+  public void leave() {
+    instances().leave();
+  }
+
+  /**
+   * Other instances must have noticed that the rows were written. An instance that doesn't lead
+   * also leaves time for the leader to delete them, unless a client waits for that.
+   */
+  @Override
+  public Duration pruneDelay(boolean awaited) {
+    if (instances().alone()) {
+      return Duration.ZERO;
+    }
+    return awaited || instances().leads()
+        ? LogPoller.PAUSE_MAX.multipliedBy(2)
+        : FOLLOWER_PRUNE_DELAY;
+  }
+
+  @Override
+  public boolean expiresHistory() {
+    return instances().leads();
+  }
+}

@@ -1,0 +1,44 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.store.apply.Command;
+import dev.rowan.telemetry.tracing.CallTrace;
+import java.util.concurrent.CompletableFuture;
+
+/** A task that waits to run between two batches. */
+final class QueuedTask<R> extends Queued {
+  private final Sequencer.Task<R> task;
+  private final CompletableFuture<R> result = new CompletableFuture<>();
+
+  QueuedTask(Sequencer.Task<R> task, long deadlineNanos) {
+    super(deadlineNanos, CallTrace.NONE);
+    this.task = task;
+  }
+
+  CompletableFuture<R> result() {
+    return result;
+  }
+
+  void run() throws LogException {
+    R value = task.run();
+    if (claim()) {
+      result.complete(value);
+    }
+  }
+
+  @Override
+  int sizeBytes() {
+    return Command.OVERHEAD_BYTES;
+  }
+
+  @Override
+  boolean closed() {
+    return claimed();
+  }
+
+  @Override
+  protected void answerError(EtcdException error) {
+    result.completeExceptionally(error);
+  }
+}

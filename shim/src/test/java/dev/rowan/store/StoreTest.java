@@ -1,0 +1,289 @@
+package dev.rowan.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.telemetry.metrics.Metrics;
+import io.grpc.stub.StreamObserver;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import java.io.ByteArrayOutputStream;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The store as a library: without a port, and beside others in one JVM. */
+final class StoreTest {
+  private static final int STORES = 100;
+
+  @TempDir Path folder;
+
+  private final Map<Integer, Throwable> failures = new ConcurrentHashMap<>();
+  private final List<Store> stores = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    stores.forEach(Store::close);
+  }
+
+  private Store open(Host host) throws LogException {
+    Store store =
+        Store.open(
+            Endpoint.parse("", folder.resolve("store" + stores.size())).open(true),
+            StoreConfig.DEFAULTS,
+            host);
+    stores.add(store);
+    return store;
+  }
+
+  private Store open() throws LogException {
+    int number = stores.size();
+    return open(
+        Host.of(MemoryBudget.ofHeap().dividedBy(STORES), cause -> failures.put(number, cause)));
+  }
+
+  private static long put(Store store, String key) {
+    var put = new Command.Put(SmallStore.request(key, "value").build());
+    return SmallStore.await(store.sequencer().submit(put)).getHeader().getRevision();
+  }
+
+  /** Compacts at the newest revision. The result completes once the garbage is pruned. */
+  private static CompletableFuture<CompactionResponse> compact(Store store) {
+    var request = CompactionRequest.newBuilder().setRevision(store.index().view().revision());
+    var pruned = new CompletableFuture<CompactionResponse>();
+    CompactionResponse response =
+        SmallStore.await(store.sequencer().submit(new Command.Compact(request.build())));
+    store
+        .pruner()
+        .afterPruning(
+            new StreamObserver<CompactionResponse>() {
+              @Override
+              public void onNext(CompactionResponse done) {
+                pruned.complete(done);
+              }
+
+              @Override
+              public void onError(Throwable t) {
+                pruned.completeExceptionally(t);
+              }
+
+              @Override
+              public void onCompleted() {}
+            })
+        .onNext(response);
+    return pruned;
+  }
+
+  private static boolean has(Store store, long revision) throws LogException {
+    return store.log().rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
+  }
+
+  @Test
+  void damagedStoreFailsAloneAmongAHundred() throws Exception {
+    for (int i = 0; i < STORES; i++) {
+      put(open(), "before");
+    }
+    int damaged = 42;
+    try (Connection file =
+            DriverManager.getConnection(
+                "jdbc:sqlite:" + folder.resolve("store" + damaged).resolve("rowan.db"));
+        Statement statement = file.createStatement()) {
+      statement.execute("PRAGMA busy_timeout = 30000");
+      statement.execute("DELETE FROM head");
+    }
+
+    assertThatThrownBy(() -> put(stores.get(damaged), "after")).isInstanceOf(EtcdException.class);
+
+    await().until(() -> failures.containsKey(damaged));
+    assertThat(failures.get(damaged)).isInstanceOf(LogException.Corrupt.class);
+    stores.remove(damaged).close();
+    for (Store store : stores) {
+      assertThat(put(store, "after")).isEqualTo(3);
+      assertThat(store.index().view().count(new byte[0], null)).isEqualTo(2);
+    }
+    assertThat(failures).containsOnlyKeys(damaged);
+  }
+
+  @Test
+  void idleStoreWakesOnlyItsTimer() throws Exception {
+    List<Thread> threads = new CopyOnWriteArrayList<>();
+    ThreadFactory recording =
+        task -> {
+          Thread thread = new Thread(task);
+          threads.add(thread);
+          return thread;
+        };
+    Store store =
+        open(
+            new Host(
+                recording,
+                MemoryBudget.ofHeap(),
+                new Metrics("test"),
+                () -> Runnable::run,
+                Assertions::fail));
+    put(store, "a");
+    var timer = store.threads().timer;
+    ThreadMXBean bean = ManagementFactory.getThreadMXBean();
+    LongSupplier waits =
+        () ->
+            threads.stream()
+                .filter(thread -> Set.of("rowan-sequencer", "rowan-hub").contains(thread.getName()))
+                .mapToLong(thread -> bean.getThreadInfo(thread.threadId()).getWaitedCount())
+                .sum();
+    // The sequencer waits without a time limit once the file needs no upkeep.
+    await()
+        .until(() ->
+            threads.stream()
+                .anyMatch(thread ->
+                    thread.getName().equals("rowan-sequencer")
+                        && thread.getState() == Thread.State.WAITING));
+    long waitsBefore = waits.getAsLong();
+    long tasksBefore = timer.getCompletedTaskCount();
+    long started = System.nanoTime();
+
+    await().until(() -> timer.getCompletedTaskCount() >= tasksBefore + 10);
+
+    // A slow machine only makes this longer.
+    assertThat(Duration.ofNanos(System.nanoTime() - started))
+        .isGreaterThan(Duration.ofMillis(1500));
+    assertThat(waits.getAsLong()).isLessThanOrEqualTo(waitsBefore + 2);
+  }
+
+  @Test
+  void subscriberGetsEachCommitUntilItLeaves() throws Exception {
+    Store store = open();
+    List<Long> revisions = new CopyOnWriteArrayList<>();
+    put(store, "before");
+
+    try (var _ =
+        store.subscribe((_, changes) ->
+            changes.forEach(change -> revisions.add(change.kv().getModRevision())))) {
+      put(store, "a");
+      put(store, "b");
+    }
+    put(store, "after");
+
+    assertThat(revisions).containsExactly(3L, 4L);
+  }
+
+  @Test
+  void failingSubscriberIsDroppedAndTheStoreGoesOn() throws Exception {
+    Store store = open();
+    put(store, "before");
+    var calls = new AtomicInteger();
+    var _ =
+        store.subscribe((_, _) -> {
+          calls.incrementAndGet();
+          throw new IllegalStateException("broken");
+        });
+
+    put(store, "a");
+
+    assertThat(put(store, "b")).isEqualTo(4);
+    assertThat(calls).hasValue(1);
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
+  void holdKeepsLaterChangesUntilItAdvances() throws Exception {
+    Store store = open();
+    for (int revision = 2; revision <= 6; revision++) {
+      put(store, "a");
+    }
+
+    try (Pruner.Hold hold = store.holdPruning("test", 3, Duration.ofHours(1))) {
+      CompletableFuture<?> pruned = compact(store);
+      await().until(() -> !has(store, 2));
+      assertThat(has(store, 3)).isTrue();
+
+      hold.advance(5);
+      await().until(() -> !has(store, 4));
+      assertThat(has(store, 5)).isTrue();
+      assertThat(pruned).isNotDone();
+      assertThat(hold.isHeld()).isTrue();
+    }
+
+    await().until(() -> !has(store, 5));
+  }
+
+  @Test
+  void holdEndsWhenItsTimeIsOver() throws Exception {
+    Store store = open();
+    put(store, "a");
+    put(store, "a");
+
+    Pruner.Hold hold = store.holdPruning("test", 1, Duration.ofMillis(200));
+    SmallStore.await(compact(store));
+
+    assertThat(hold.isHeld()).isFalse();
+    assertThat(has(store, 2)).isFalse();
+  }
+
+  @Test
+  void holdOfPrunedRowsHasEndedAlready() throws Exception {
+    Store store = open();
+    put(store, "a");
+    put(store, "a");
+    SmallStore.await(compact(store));
+
+    assertThat(store.holdPruning("test", 2, Duration.ofHours(1)).isHeld()).isFalse();
+  }
+
+  @Test
+  void partsRegisterTheirMetrics() throws Exception {
+    Host host = SmallStore.host();
+    put(open(host), "a");
+    var text = new ByteArrayOutputStream();
+
+    PrometheusTextFormatWriter.create().write(text, host.metrics().registry().scrape());
+
+    assertThat(text.toString(UTF_8).lines())
+        .contains(
+            "rowan_index_keys 1.0",
+            "rowan_revision 2.0",
+            "rowan_leases 0.0",
+            "rowan_watchers 0.0",
+            "rowan_queue_requests 0.0",
+            "rowan_value_cache_hits_total 0.0",
+            "etcd_server_has_leader 1.0");
+  }
+
+  @Test
+  void defaultsAreThoseOfTheFlags() throws Exception {
+    var serve = (Invocation.Serve) CommandLine.parse(List.of(), Map.of(), false);
+
+    assertThat(serve.config().store()).isEqualTo(StoreConfig.DEFAULTS);
+  }
+}
