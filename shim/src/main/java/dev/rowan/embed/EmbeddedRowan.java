@@ -1,0 +1,170 @@
+package dev.rowan.embed;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.server.Server;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.Options;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.config.UsageException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A Rowan server in this process. It logs through SLF4J, and leaves the program's logging, signals
+ * and heap alone. Safe for any thread.
+ *
+ * <pre>
+ * try (var rowan = EmbeddedRowan.start("--data-dir=data", "--listen-client-urls=http://127.0.0.1:0")) {
+ *   Client client = Client.builder().endpoints(rowan.clientUrl()).build();
+ * }
+ * </pre>
+ */
+public final class EmbeddedRowan implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedRowan.class);
+
+  /** Flags that concern a process, not a server. */
+  private static final List<Flag> OF_PROCESS =
+      List.of(Flag.HELP, Flag.VERSION, Flag.LOG_LEVEL, Flag.LOG_FORMAT, Flag.LOG_OUTPUTS);
+
+  /** Longest wait for the server's threads once all its parts are closed. */
+  private static final Duration THREADS_END_MAX = Duration.ofSeconds(5);
+
+  /**
+   * Daemon threads that a library starts once for the whole JVM, and that the program may share.
+   */
+  private static final Pattern OF_LIBRARIES =
+      Pattern.compile(
+          "ForkJoinPool.*|globalEventExecutor-.*|grpc-.*|PostgreSQL-JDBC-.*|timer\\d+|mariadb-.*");
+
+  private final ThreadGroup threads = new ThreadGroup("rowan");
+  private final CompletableFuture<List<URI>> serving = new CompletableFuture<>();
+  private final CompletableFuture<Void> stop = new CompletableFuture<>();
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final Thread owner;
+
+  private EmbeddedRowan(ServerConfig config) {
+    owner = Thread.ofPlatform().name("rowan-embedded").group(threads).unstarted(() -> run(config));
+  }
+
+  /**
+   * Starts a server, and returns when it serves. Like the command, it waits for an unavailable
+   * database or for a quorum's other members; an interrupt ends that wait.
+   *
+   * @param flags as for the command {@code rowan}. Port 0 picks a free port. Environment variables
+   *     don't count
+   * @throws IllegalArgumentException if a flag is wrong
+   * @throws IllegalStateException if the server cannot start. The message says why
+   */
+  public static EmbeddedRowan start(String... flags) {
+    var rowan = new EmbeddedRowan(parse(flags));
+    rowan.owner.start();
+    try {
+      rowan.serving.get();
+      return rowan;
+    } catch (ExecutionException e) {
+      rowan.stopAndWait();
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      throw new IllegalStateException(cause.getMessage(), cause);
+    } catch (InterruptedException e) {
+      rowan.stopAndWait();
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while Rowan was starting", e);
+    }
+  }
+
+  private static ServerConfig parse(String... arguments) {
+    try {
+      Flags flags = Flags.read(Flags.arguments(List.of(arguments)), Map.of());
+      for (Flag flag : OF_PROCESS) {
+        FlagValue value = flags.given(flag);
+        if (value != null) {
+          throw value.error(
+              " is for the command rowan: remove it. An embedded server uses the program's SLF4J logging");
+        }
+      }
+      ServerConfig config = Options.server(flags, Map.of(), false);
+      for (Flags.Note note : flags.notes()) {
+        LOG.atWarn().addKeyValue(note.key(), note.value()).log(note.message());
+      }
+      return config;
+    } catch (UsageException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+  }
+
+  private void run(ServerConfig config) {
+    try (Server server = Server.start(config, stop, this::fail)) {
+      serving.complete(server.clientUrls());
+      CompletableFuture.anyOf(stop, server.removed()).join();
+    } catch (StartException | RuntimeException | Error e) {
+      if (!serving.completeExceptionally(e)) {
+        fail(e);
+      }
+    }
+  }
+
+  private void fail(Throwable cause) {
+    if (failure.compareAndSet(null, cause)) {
+      LOG.error("the store cannot go on; the embedded server stops", cause);
+    }
+    stop.complete(null);
+  }
+
+  /** The first of {@link #clientUrls}. */
+  public URI clientUrl() {
+    return clientUrls().getFirst();
+  }
+
+  /** The URLs at which clients are served, with the ports that were bound. */
+  public List<URI> clientUrls() {
+    return serving.join();
+  }
+
+  /**
+   * Stops the server and waits for its threads. Running calls get up to seven seconds. Later calls
+   * do nothing.
+   *
+   * @throws IllegalStateException if the server had stopped by itself because its store failed
+   */
+  @Override
+  public void close() {
+    stopAndWait();
+    Throwable cause = failure.getAndSet(null);
+    if (cause != null) {
+      throw new IllegalStateException("Rowan's store failed: " + cause.getMessage(), cause);
+    }
+  }
+
+  private void stopAndWait() {
+    stop.complete(null);
+    Uninterruptibles.joinUninterruptibly(owner);
+    long end = System.nanoTime() + THREADS_END_MAX.toNanos();
+    Thread[] left = new Thread[2 * threads.activeCount() + 1];
+    int count = threads.enumerate(left);
+    for (Thread thread : Arrays.copyOf(left, count)) {
+      if (!OF_LIBRARIES.matcher(thread.getName()).matches()) {
+        Uninterruptibles.joinUninterruptibly(
+            thread, Duration.ofNanos(Math.max(1, end - System.nanoTime())));
+        if (thread.isAlive()) {
+          LOG.atWarn()
+              .addKeyValue("thread", thread.getName())
+              .log("a thread of the server has not ended");
+        }
+      }
+    }
+  }
+}

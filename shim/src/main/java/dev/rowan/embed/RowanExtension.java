@@ -1,0 +1,122 @@
+package dev.rowan.embed;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * A JUnit extension that runs an empty store on a free port. In a static field it starts one server
+ * for the test class, and in an instance field one for each test.
+ *
+ * <pre>
+ * &#64;RegisterExtension static final RowanExtension ROWAN = new RowanExtension();
+ * </pre>
+ */
+public final class RowanExtension
+    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+  /** A flag that says where the store is. */
+  private static final Pattern LOCATION = Pattern.compile("--?(endpoint|data-dir)(=.*)?");
+
+  private final List<String> flags;
+  private volatile @Nullable Running running;
+
+  /**
+   * A server, and the class or test that it was started for.
+   *
+   * @param folder temporary; it has the store unless the flags name another place
+   */
+  private record Running(EmbeddedRowan rowan, Path folder, String scope) {}
+
+  /**
+   * Configures the server.
+   *
+   * @param flags as for {@link EmbeddedRowan#start}. By default, the store is in a temporary folder
+   *     and is not synced to disk
+   */
+  public RowanExtension(String... flags) {
+    this.flags = List.of(flags);
+  }
+
+  /** The URL at which clients are served. */
+  public URI clientUrl() {
+    Running now = running;
+    if (now == null) {
+      throw new IllegalStateException(
+          "Rowan is not running: put @RegisterExtension on the field, and call this in a test");
+    }
+    return now.rowan.clientUrl();
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) throws IOException {
+    start(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) throws IOException {
+    start(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) throws IOException {
+    stop(context);
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) throws IOException {
+    stop(context);
+  }
+
+  private synchronized void start(ExtensionContext context) throws IOException {
+    if (running != null) {
+      return;
+    }
+    Path folder = Files.createTempDirectory("rowan");
+    List<String> all = new ArrayList<>(List.of("--listen-client-urls=http://127.0.0.1:0"));
+    if (flags.stream().noneMatch(LOCATION.asMatchPredicate())) {
+      all.addAll(List.of("--data-dir=" + folder, "--unsafe-no-fsync"));
+    }
+    // The last value of a flag counts.
+    all.addAll(flags);
+    try {
+      running =
+          new Running(
+              EmbeddedRowan.start(all.toArray(String[]::new)), folder, context.getUniqueId());
+    } catch (RuntimeException e) {
+      delete(folder);
+      throw e;
+    }
+  }
+
+  private synchronized void stop(ExtensionContext context) throws IOException {
+    Running now = running;
+    if (now != null && now.scope.equals(context.getUniqueId())) {
+      running = null;
+      try {
+        now.rowan.close();
+      } finally {
+        delete(now.folder);
+      }
+    }
+  }
+
+  private static void delete(Path folder) throws IOException {
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+}

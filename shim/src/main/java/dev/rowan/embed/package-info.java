@@ -1,0 +1,5 @@
+/** Rowan in the process of a Java program. */
+@NullMarked
+package dev.rowan.embed;
+
+import org.jspecify.annotations.NullMarked;

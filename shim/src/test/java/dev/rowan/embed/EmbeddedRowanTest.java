@@ -1,0 +1,156 @@
+package dev.rowan.embed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.dialects.LogException;
+import dev.rowan.harness.Ports;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EmbeddedRowanTest {
+  private static final String ANY_PORT = "--listen-client-urls=http://127.0.0.1:0";
+
+  @TempDir Path folder;
+
+  private String data() {
+    return "--data-dir=" + folder;
+  }
+
+  /** Puts a key through the JSON gateway, and returns the response. */
+  static String put(URI url) throws IOException {
+    var call = (HttpURLConnection) url.resolve("/v3/kv/put").toURL().openConnection();
+    call.setDoOutput(true);
+    call.getOutputStream().write("{\"key\":\"YQ==\"}".getBytes(UTF_8));
+    try (InputStream response = call.getInputStream()) {
+      return new String(response.readAllBytes(), UTF_8);
+    } finally {
+      call.disconnect();
+    }
+  }
+
+  private static Set<Thread> threads() {
+    return new HashSet<>(Thread.getAllStackTraces().keySet());
+  }
+
+  /** Asserts that only daemon threads are left that libraries keep for the whole JVM. */
+  private static void assertNoThreadSince(Set<Thread> before) {
+    assertThat(threads())
+        .filteredOn(thread -> !before.contains(thread))
+        .allMatch(Thread::isDaemon)
+        .extracting(Thread::getName)
+        .allMatch(name ->
+            name.matches(
+                "(ForkJoinPool|VirtualThread|globalEventExecutor|grpc-|Keep-Alive|timer\\d|JNA|Cleaner).*"));
+  }
+
+  @Test
+  void servesOnAFreePortAndKeepsItsData() throws Exception {
+    try (var rowan = EmbeddedRowan.start(data(), ANY_PORT)) {
+      assertThat(rowan.clientUrl().getPort()).isPositive();
+      assertThat(put(rowan.clientUrl())).contains("\"revision\":\"2\"");
+    }
+    try (var rowan = EmbeddedRowan.start(data(), ANY_PORT)) {
+      assertThat(put(rowan.clientUrl())).contains("\"revision\":\"3\"");
+    }
+  }
+
+  @Test
+  void noThreadSurvivesClose() throws Exception {
+    Set<Thread> before = threads();
+
+    try (var rowan =
+        EmbeddedRowan.start(
+            data(), ANY_PORT + ",https://127.0.0.1:0", "--auto-tls", "--history-retention=1h")) {
+      put(rowan.clientUrl());
+    }
+
+    assertNoThreadSince(before);
+  }
+
+  @Test
+  void noThreadOfAQuorumsMemberSurvivesClose() throws Exception {
+    String peer = "http://127.0.0.1:" + Ports.free();
+    Set<Thread> before = threads();
+
+    try (var rowan =
+        EmbeddedRowan.start(
+            data(), ANY_PORT, "--listen-peer-urls=" + peer, "--initial-cluster=default=" + peer)) {
+      put(rowan.clientUrl());
+    }
+
+    assertNoThreadSince(before);
+  }
+
+  @Test
+  void wrongFlagIsNamed() {
+    assertThatThrownBy(() -> EmbeddedRowan.start("--max-txn-ops=many"))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("--max-txn-ops");
+  }
+
+  @Test
+  void flagOfTheProcessIsNotIgnored() {
+    assertThatThrownBy(() -> EmbeddedRowan.start("--log-level=debug"))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContainingAll("--log-level", "SLF4J");
+  }
+
+  @Test
+  void failedStartThrowsAndLeavesNoThread() {
+    try (var first = EmbeddedRowan.start("--data-dir=" + folder.resolve("first"), ANY_PORT)) {
+      Set<Thread> before = threads();
+
+      assertThatThrownBy(
+              () -> EmbeddedRowan.start(data(), "--listen-client-urls=" + first.clientUrl()))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining(Integer.toString(first.clientUrl().getPort()));
+
+      assertThat(threads())
+          .filteredOn(thread -> !before.contains(thread))
+          .noneMatch(thread -> thread.getName().matches("(loop|accept|rowan-embedded).*"));
+    }
+  }
+
+  @Test
+  void interruptEndsTheWaitForADatabase() {
+    Thread.currentThread().interrupt();
+
+    assertThatThrownBy(() ->
+            EmbeddedRowan.start(
+                "--endpoint=postgres://rowan@127.0.0.1:" + Ports.free() + "/rowan", ANY_PORT))
+        .hasMessageContaining("interrupted");
+
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void failedStoreStopsTheServerAndNotTheProcess() throws Exception {
+    var rowan = EmbeddedRowan.start(data(), ANY_PORT);
+    put(rowan.clientUrl());
+    try (Connection file =
+            DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("rowan.db"));
+        Statement statement = file.createStatement()) {
+      statement.execute("PRAGMA busy_timeout = 30000");
+      statement.execute("DELETE FROM head");
+    }
+
+    assertThatThrownBy(() -> put(rowan.clientUrl())).isInstanceOf(IOException.class);
+
+    assertThatThrownBy(rowan::close)
+        .hasMessageContaining("store failed")
+        .hasCauseInstanceOf(LogException.Corrupt.class);
+    rowan.close();
+  }
+}

@@ -1,0 +1,27 @@
+package dev.rowan.embed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+final class RowanExtensionTest {
+  @RegisterExtension static final RowanExtension OF_CLASS = new RowanExtension();
+  @RegisterExtension final RowanExtension ofTest = new RowanExtension("--name=own");
+
+  @RepeatedTest(2)
+  void staticFieldKeepsItsStoreAndInstanceFieldGetsANewOne(RepetitionInfo repetition)
+      throws Exception {
+    assertThat(EmbeddedRowanTest.put(OF_CLASS.clientUrl()))
+        .contains("\"revision\":\"" + (1 + repetition.getCurrentRepetition()) + "\"");
+    assertThat(EmbeddedRowanTest.put(ofTest.clientUrl())).contains("\"revision\":\"2\"");
+  }
+
+  @Test
+  void unregisteredExtensionSaysWhatIsMissing() {
+    assertThatThrownBy(new RowanExtension()::clientUrl).hasMessageContaining("@RegisterExtension");
+  }
+}
