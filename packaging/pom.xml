@@ -10,10 +10,24 @@
   <name>Rowan packaging</name>
   <description>What users install: the distribution and the image.</description>
 
+  <properties>
+    <package.name>rowan-${project.version}-linux-${package.arch}</package.name>
+    <package.arch>amd64</package.arch>
+    <!-- The same architecture in the folders of SQLite's libraries, and in the names of Netty's. -->
+    <sqlite.arch>x86_64</sqlite.arch>
+    <netty.arch>x86_64</netty.arch>
+    <server.dist>${project.basedir}/../shim/target/dist</server.dist>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.rowan</groupId>
       <artifactId>rowan-shim</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <!-- provided: this module uses it to make the packages, which don't contain it. -->
@@ -48,58 +62,174 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Lists the packaged libraries in target/bom.json. -->
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>bom</id>
-            <phase>package</phase>
-            <goals>
-              <goal>makeBom</goal>
-            </goals>
+  <profiles>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <package.arch>arm64</package.arch>
+        <sqlite.arch>aarch64</sqlite.arch>
+        <netty.arch>aarch_64</netty.arch>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Packages are made only on Linux. -->
+      <id>linux</id>
+      <activation>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Lists the packaged libraries in target/bom.json. -->
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bom</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <outputFormat>json</outputFormat>
+                  <includeBomSerialNumber>false</includeBomSerialNumber>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipAttach>true</skipAttach>
+                  <verbose>false</verbose>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- lib/rowan.jar only names the jars next to it. -->
+                <id>class-path</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>class-path</classifier>
+                  <excludes>
+                    <exclude>**</exclude>
+                  </excludes>
+                  <archive>
+                    <addMavenDescriptor>false</addMavenDescriptor>
+                    <manifest>
+                      <mainClass>dev.rowan.cli.Main</mainClass>
+                      <addClasspath>true</addClasspath>
+                      <useUniqueVersions>false</useUniqueVersions>
+                    </manifest>
+                    <manifestEntries>
+                      <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                    </manifestEntries>
+                  </archive>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>prepare-folder</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <delete dir="${project.build.directory}/${package.name}"></delete>
+                    <!-- SQLite's driver without its libraries for all platforms: lib/native has the right one. -->
+                    <zip destfile="${project.build.directory}/sqlite-jdbc-${sqlite.version}.jar" modificationtime="2026-01-01T00:00:00+0000">
+                      <zipfileset src="${server.dist}/lib/sqlite-jdbc-${sqlite.version}.jar" excludes="org/sqlite/native/**"></zipfileset>
+                    </zip>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Adds the runtime and the class caches to the folder, and makes the image. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>packages</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <!-- The JDK that ./mvnw chose. Its jlink makes the runtime. -->
+                  <executable>${java.home}/bin/java</executable>
+                  <classpathScope>compile</classpathScope>
+                  <arguments>
+                    <argument>-XX:+UseSerialGC</argument>
+                    <argument>-classpath</argument>
+                    <classpath></classpath>
+                    <argument>dev.rowan.packaging.Packaging</argument>
+                    <argument>${project.build.directory}/${package.name}</argument>
+                    <argument>${project.version}</argument>
+                    <argument>${project.build.outputTimestamp}</argument>
+                    <argument>${settings.localRepository}/.cache/rowan-packaging</argument>
+                    <argument>${rowan.full}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
             <configuration>
-              <outputFormat>json</outputFormat>
-              <includeBomSerialNumber>false</includeBomSerialNumber>
-              <includeProvidedScope>false</includeProvidedScope>
-              <skipAttach>true</skipAttach>
-              <verbose>false</verbose>
+              <finalName>${package.name}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+              <tarLongFileMode>posix</tarLongFileMode>
+              <overrideUid>0</overrideUid>
+              <overrideGid>0</overrideGid>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>packages</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <!-- The JDK that ./mvnw chose. Its jlink makes the runtime. -->
-              <executable>${java.home}/bin/java</executable>
-              <classpathScope>compile</classpathScope>
-              <arguments>
-                <argument>-XX:+UseSerialGC</argument>
-                <argument>-classpath</argument>
-                <classpath></classpath>
-                <argument>dev.rowan.packaging.Packaging</argument>
-                <argument>${project.basedir}/..</argument>
-                <argument>${project.version}</argument>
-                <argument>${project.build.outputTimestamp}</argument>
-                <argument>${settings.localRepository}/.cache/rowan-packaging</argument>
-                <argument>${rowan.full}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+            <executions>
+              <execution>
+                <id>folder</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>src/main/assembly/folder.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+              <execution>
+                <id>archive</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>src/main/assembly/archive.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

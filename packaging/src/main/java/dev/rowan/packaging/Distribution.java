@@ -1,18 +1,14 @@
 package dev.rowan.packaging;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import java.util.zip.GZIPOutputStream;
 
 /**
  * The folder that users unpack, with bin, lib, runtime and documents.
@@ -25,20 +21,11 @@ record Distribution(Path folder) {
 
   private static final int TRAININGS_MAX = 3;
 
-  /** Creates the folder with all files. It must not exist yet. */
-  void make(Inputs inputs) throws IOException, InterruptedException {
-    Path lib = Files.createDirectories(folder.resolve("lib"));
-    copyTree(inputs.files(), folder);
-    jars(inputs, lib);
-    Path natives = Files.createDirectory(lib.resolve("native"));
-    for (Path library : inputs.machine().libraries(inputs.built().resolve("native"))) {
-      Files.copy(library, natives.resolve(library.getFileName()));
-    }
-    for (String file : List.of("launch.sh", "jvm.options")) {
-      Files.copy(inputs.built().resolve(file), lib.resolve(file));
-    }
-    copyTree(inputs.built().resolve("licenses"), Files.createDirectory(folder.resolve("licenses")));
-    Files.copy(inputs.license(), folder.resolve("LICENSE"));
+  /**
+   * Adds the runtime, the list of parts, the manual and the class caches to the assembled folder.
+   */
+  void complete(Inputs inputs) throws IOException, InterruptedException {
+    Path lib = folder.resolve("lib");
     runtime(lib);
     Files.writeString(folder.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
@@ -48,27 +35,6 @@ record Distribution(Path folder) {
       train(kind);
     }
     setTimes(inputs.time());
-  }
-
-  /** Packs the folder into a compressed tar. */
-  void pack(Path target, Instant time) throws IOException {
-    try (OutputStream file = new BufferedOutputStream(Files.newOutputStream(target));
-        OutputStream gzip = new GZIPOutputStream(file)) {
-      Tar.write(gzip, time, Entry.tree(folder, folder.getFileName().toString()));
-    }
-  }
-
-  private static void jars(Inputs inputs, Path lib) throws IOException {
-    Jars.copyBesideLibraries(
-        inputs.built().resolve("rowan.jar"), lib.resolve("rowan.jar"), inputs.time());
-    try (Stream<Path> jars = Files.list(inputs.built().resolve("lib"))) {
-      for (Path jar : jars.sorted().toList()) {
-        String name = jar.getFileName().toString();
-        if (!inputs.machine().isForAnother(name)) {
-          Jars.copy(jar, lib.resolve(name), inputs.time());
-        }
-      }
-    }
   }
 
   private void runtime(Path lib) throws IOException {
@@ -128,8 +94,7 @@ record Distribution(Path folder) {
             "-XX:AOTCacheOutput=" + cache,
             "@" + folder.resolve("lib/jvm.options"),
             // With a heap of over 32 GB, the JVM uses larger pointers, and other JVMs couldn't use
-            // the
-            // cache.
+            // the cache.
             "-Xmx1g",
             "-Dorg.sqlite.lib.path=" + natives,
             "-Djava.library.path=" + natives,
@@ -150,16 +115,6 @@ record Distribution(Path folder) {
     try (Stream<Path> paths = Files.walk(folder)) {
       for (Path path : paths.filter(path -> !Files.isSymbolicLink(path)).toList()) {
         Files.setLastModifiedTime(path, FileTime.from(time));
-      }
-    }
-  }
-
-  private static void copyTree(Path from, Path to) throws IOException {
-    try (Stream<Path> paths = Files.walk(from)) {
-      for (Path path : paths.filter(Files::isRegularFile).toList()) {
-        Path target = to.resolve(from.relativize(path).toString());
-        Files.createDirectories(target.getParent());
-        Files.copy(path, target, StandardCopyOption.COPY_ATTRIBUTES);
       }
     }
   }

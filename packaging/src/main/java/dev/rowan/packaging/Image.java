@@ -27,13 +27,13 @@ record Image(Distribution distribution, Path work) {
           "touch");
 
   /** etcd's own tools. Health checks for etcd's image call them. */
-  private static final List<String> ETCDS = List.of("etcdctl", "etcdutl");
+  private static final List<String> ETCD_TOOLS = List.of("etcdctl", "etcdutl");
 
   /** Builds the image and writes it to a file. */
   void make(Inputs inputs, Path target) throws IOException, InterruptedException {
     Files.createDirectories(work);
     OciLayout layout = new OciLayout(work, inputs.time());
-    layout.layer(system(inputs));
+    layout.layer(systemLayer(inputs));
     // The runtime has its own layer, because it changes only with the JDK.
     List<Entry> files = Entry.tree(distribution.folder(), HOME);
     layout.layer(files.stream().filter(Image::isRuntime).toList());
@@ -45,7 +45,7 @@ record Image(Distribution distribution, Path work) {
     return entry.path().startsWith(HOME + "/runtime");
   }
 
-  private List<Entry> system(Inputs inputs) throws IOException, InterruptedException {
+  private List<Entry> systemLayer(Inputs inputs) throws IOException, InterruptedException {
     SystemLibraries libraries = SystemLibraries.of(inputs.machine(), inputs.downloads(), work);
     libraries.check(distribution.folder());
     List<Entry> entries = new ArrayList<>(libraries.entries());
@@ -68,15 +68,15 @@ record Image(Distribution distribution, Path work) {
             """));
     entries.add(new Entry.Text("etc/group", Entry.PLAIN, "root:x:0:\nrowan:x:65532:\n"));
     entries.add(new Entry.Text("etc/nsswitch.conf", Entry.PLAIN, "hosts: files dns\n"));
-    entries.add(new Entry.File("bin/sh", Entry.OPEN, program(inputs, "sh", ".")));
+    entries.add(new Entry.File("bin/sh", Entry.OPEN, buildProgram(inputs, "sh", ".")));
     PROGRAMS.forEach(name -> entries.add(new Entry.Link("bin/" + name, "sh")));
     // etcd's image has its programs in this folder.
     for (String folder : List.of("usr", "usr/local", "usr/local/bin")) {
       entries.add(Entry.Folder.of(folder));
     }
     entries.add(new Entry.Link("usr/local/bin/etcd", "/bin/sh"));
-    for (String name : ETCDS) {
-      Path program = program(inputs, name, etcds(name));
+    for (String name : ETCD_TOOLS) {
+      Path program = buildProgram(inputs, name, goPackageOf(name));
       entries.add(new Entry.File("bin/" + name, Entry.OPEN, program));
       entries.add(new Entry.Link("usr/local/bin/" + name, "/bin/" + name));
     }
@@ -85,21 +85,21 @@ record Image(Distribution distribution, Path work) {
   }
 
   /** The Go package of one of etcd's tools. */
-  private static String etcds(String name) {
-    return "go.etcd.io/etcd/" + name + "/v3";
+  private static String goPackageOf(String tool) {
+    return "go.etcd.io/etcd/" + tool + "/v3";
   }
 
-  private static Map<String, String> building(Inputs inputs) {
+  private static Map<String, String> goEnvironment(Inputs inputs) {
     return Map.of("CGO_ENABLED", "0", "GOOS", "linux", "GOARCH", inputs.machine().name);
   }
 
   /** Builds a program with Go. */
-  private Path program(Inputs inputs, String name, String goPackage)
+  private Path buildProgram(Inputs inputs, String name, String goPackage)
       throws IOException, InterruptedException {
     Path program = work.resolve(name).toAbsolutePath();
     Command.run(
         inputs.tools(),
-        building(inputs),
+        goEnvironment(inputs),
         List.of(
             "go",
             "build",
@@ -136,8 +136,8 @@ record Image(Distribution distribution, Path work) {
                 .formatted(libraries.version(), DebianPackage.RELEASE)));
     List<Sbom.Component> components = new ArrayList<>(List.of(libraries.component()));
     List<String> programs = new ArrayList<>(List.of("."));
-    ETCDS.forEach(name -> programs.add(etcds(name)));
-    for (GoModule module : GoModule.of(inputs.tools(), building(inputs), programs)) {
+    ETCD_TOOLS.forEach(name -> programs.add(goPackageOf(name)));
+    for (GoModule module : GoModule.of(inputs.tools(), goEnvironment(inputs), programs)) {
       String name = folder + "/" + module.path().replace('/', '_');
       entries.add(new Entry.File(name, Entry.PLAIN, module.license()));
       Path notice = module.notice();

@@ -115,7 +115,7 @@ final class DistributionIT {
       assertThat(natives).hasSize(2);
     }
     try (Stream<Path> jars = Files.list(tree.resolve("lib"))) {
-      assertThat(jars.filter(jar -> jar.getFileName().toString().contains("-linux-"))).hasSize(1);
+      assertThat(jars.filter(jar -> jar.getFileName().toString().contains("-linux-"))).isEmpty();
     }
   }
 
