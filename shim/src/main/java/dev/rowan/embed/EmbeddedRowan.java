@@ -40,15 +40,15 @@ public final class EmbeddedRowan implements AutoCloseable {
   private static final List<Flag> OF_PROCESS =
       List.of(Flag.HELP, Flag.VERSION, Flag.LOG_LEVEL, Flag.LOG_FORMAT, Flag.LOG_OUTPUTS);
 
-  /** Longest wait for the server's threads once all its parts are closed. */
-  private static final Duration THREADS_END_MAX = Duration.ofSeconds(5);
-
   /**
-   * Daemon threads that a library starts once for the whole JVM, and that the program may share.
+   * Longest wait for threads once all parts are closed. Netty and gRPC end their shared threads
+   * after a second without work, unless the program uses them too.
    */
-  private static final Pattern OF_LIBRARIES =
-      Pattern.compile(
-          "ForkJoinPool.*|globalEventExecutor-.*|grpc-.*|PostgreSQL-JDBC-.*|timer\\d+|mariadb-.*");
+  private static final Duration THREADS_END_MAX = Duration.ofSeconds(3);
+
+  /** Daemon threads that the JDK, Ratis and the database drivers start once for the whole JVM. */
+  private static final Pattern OF_JVM =
+      Pattern.compile("ForkJoinPool.*|timer\\d+|PostgreSQL-JDBC-.*|mariadb-.*");
 
   private final ThreadGroup threads = new ThreadGroup("rowan");
   private final CompletableFuture<List<URI>> serving = new CompletableFuture<>();
@@ -153,18 +153,19 @@ public final class EmbeddedRowan implements AutoCloseable {
     stop.complete(null);
     Uninterruptibles.joinUninterruptibly(owner);
     long end = System.nanoTime() + THREADS_END_MAX.toNanos();
-    Thread[] left = new Thread[2 * threads.activeCount() + 1];
-    int count = threads.enumerate(left);
-    for (Thread thread : Arrays.copyOf(left, count)) {
-      if (!OF_LIBRARIES.matcher(thread.getName()).matches()) {
-        Uninterruptibles.joinUninterruptibly(
-            thread, Duration.ofNanos(Math.max(1, end - System.nanoTime())));
-        if (thread.isAlive()) {
-          LOG.atWarn()
-              .addKeyValue("thread", thread.getName())
-              .log("a thread of the server has not ended");
-        }
-      }
+    for (Thread left = anyThread();
+        left != null && end - System.nanoTime() > 0;
+        left = anyThread()) {
+      Uninterruptibles.joinUninterruptibly(left, Duration.ofNanos(end - System.nanoTime()));
     }
+  }
+
+  private @Nullable Thread anyThread() {
+    Thread[] live = new Thread[2 * threads.activeCount() + 1];
+    int count = threads.enumerate(live);
+    return Arrays.stream(live, 0, count)
+        .filter(thread -> !OF_JVM.matcher(thread.getName()).matches())
+        .findAny()
+        .orElse(null);
   }
 }

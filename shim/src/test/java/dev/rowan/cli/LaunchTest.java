@@ -25,7 +25,7 @@ final class LaunchTest {
     List<String> command = new ArrayList<>(List.of("sh", "-euc", SCRIPT, name));
     command.addAll(List.of(arguments));
     String output = Exec.output(new ProcessBuilder(command));
-    return output.replaceFirst("(?s).* dev\\.rowan\\.Main ?", "").strip();
+    return output.replaceFirst("(?s).* dev\\.rowan\\.cli\\.Main ?", "").strip();
   }
 
   @ParameterizedTest

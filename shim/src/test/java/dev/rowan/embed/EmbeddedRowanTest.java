@@ -50,9 +50,7 @@ final class EmbeddedRowanTest {
         .filteredOn(thread -> !before.contains(thread))
         .allMatch(Thread::isDaemon)
         .extracting(Thread::getName)
-        .allMatch(name ->
-            name.matches(
-                "(ForkJoinPool|VirtualThread|globalEventExecutor|grpc-|Keep-Alive|timer\\d|JNA|Cleaner).*"));
+        .allMatch(name -> name.matches("(ForkJoinPool|VirtualThread|Keep-Alive|timer\\d).*"));
   }
 
   @Test
