@@ -46,6 +46,9 @@
     <ratis.version>3.3.0</ratis.version>
     <hikari.version>7.1.0</hikari.version>
     <flyway.version>13.12.0</flyway.version>
+    <jooq.version>3.21.10</jooq.version>
+    <jaxb-api.version>4.0.5</jaxb-api.version>
+    <jetbrains-annotations.version>26.1.0</jetbrains-annotations.version>
     <caffeine.version>3.2.3</caffeine.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <bcrypt.version>0.10.2</bcrypt.version>
@@ -232,6 +235,21 @@
         <version>${opentelemetry-proto.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.jooq</groupId>
+        <artifactId>jooq</artifactId>
+        <version>${jooq.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.xml.bind</groupId>
+        <artifactId>jakarta.xml.bind-api</artifactId>
+        <version>${jaxb-api.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains</groupId>
+        <artifactId>annotations</artifactId>
+        <version>${jetbrains-annotations.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>
         <version>${caffeine.version}</version>
@@ -383,6 +401,21 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.5.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.jooq</groupId>
+          <artifactId>jooq-codegen-maven</artifactId>
+          <version>${jooq.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-assembly-plugin</artifactId>
+          <version>3.8.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-invoker-plugin</artifactId>
+          <version>3.10.1</version>
         </plugin>
         <plugin>
           <groupId>org.cyclonedx</groupId>

@@ -8,5 +8,115 @@
   </parent>
   <artifactId>rowan-migrations</artifactId>
   <name>Rowan migrations</name>
-  <description>The schema of each dialect, as Flyway migrations.</description>
+  <description>The schema of each dialect, as Flyway migrations, and jOOQ's classes of its tables.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.jooq</groupId>
+      <artifactId>jooq</artifactId>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- MySQL's migrations have every table, and jOOQ can parse them without their rows and indexes. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tables-only</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy todir="${project.build.directory}/ddl">
+                  <fileset dir="${project.basedir}/src/main/resources/dev/rowan/migrations/mysql"></fileset>
+                  <filterchain>
+                    <tokenfilter>
+                      <filetokenizer></filetokenizer>
+                      <replaceregex pattern="(?m)^(INSERT|UPDATE|DELETE) .*|,(\s|--.*)*INDEX \w+ \([^)]*\)" replace="" flags="g"></replaceregex>
+                    </tokenfilter>
+                  </filterchain>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.jooq</groupId>
+        <artifactId>jooq-codegen-maven</artifactId>
+        <dependencies>
+          <dependency>
+            <groupId>org.jooq</groupId>
+            <artifactId>jooq-meta-extensions</artifactId>
+            <version>${jooq.version}</version>
+          </dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <logging>WARN</logging>
+          <generator>
+            <database>
+              <name>org.jooq.meta.extensions.ddl.DDLDatabase</name>
+              <properties>
+                <property>
+                  <key>scripts</key>
+                  <value>target/ddl</value>
+                </property>
+                <property>
+                  <key>sort</key>
+                  <value>flyway</value>
+                </property>
+                <property>
+                  <key>defaultNameCase</key>
+                  <value>lower</value>
+                </property>
+              </properties>
+              <forcedTypes>
+                <forcedType>
+                  <name>VARBINARY</name>
+                  <includeTypes>(?i:.*(blob|binary).*)</includeTypes>
+                </forcedType>
+                <forcedType>
+                  <name>VARCHAR</name>
+                  <includeTypes>(?i:.*(clob|char).*)</includeTypes>
+                </forcedType>
+              </forcedTypes>
+            </database>
+            <generate>
+              <!-- Statements need only tables and columns. -->
+              <records>false</records>
+              <indexes>false</indexes>
+              <relations>false</relations>
+              <keys>false</keys>
+            </generate>
+            <target>
+              <packageName>dev.rowan.migrations</packageName>
+            </target>
+          </generator>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <!-- Only generated code: nothing in it is ours to correct. -->
+          <compilerArgs combine.self="override"></compilerArgs>
+          <annotationProcessorPaths combine.self="override"></annotationProcessorPaths>
+          <proc>none</proc>
+          <showWarnings>false</showWarnings>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -53,4 +53,15 @@ public final class Columns {
     List<String> clientUrls = result.getString(4).lines().toList();
     return new InstanceRow(result.getLong(1), result.getLong(2), result.getString(3), clientUrls);
   }
+
+  /** Takes a row whose last column is the length of its value. */
+  public static BareRow bareRow(ResultSet row) throws SQLException {
+    return new BareRow(
+        row.getLong(1),
+        UnsafeByteOperations.unsafeWrap(row.getBytes(2)),
+        row.getLong(3),
+        row.getLong(4),
+        row.getLong(5),
+        row.getInt(6));
+  }
 }

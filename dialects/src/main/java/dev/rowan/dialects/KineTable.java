@@ -2,6 +2,8 @@ package dev.rowan.dialects;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.dialects.sql.KineQueries;
+import dev.rowan.dialects.sql.Sql;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -30,20 +32,6 @@ import org.slf4j.LoggerFactory;
 public final class KineTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KineTable.class);
 
-  private static final String NEWEST_ID = "SELECT MAX(id) FROM kine";
-
-  /** With MAX, MySQL would read the whole table. */
-  private static final String NEWEST_PUT =
-      "SELECT id FROM kine WHERE deleted = 0 ORDER BY id DESC LIMIT 1";
-
-  private static final String LIVE_ROWS =
-      "SELECT kine.id, kine.name, kine.created, kine.create_revision, kine.lease, kine.value"
-          + " FROM kine JOIN (SELECT MAX(id) AS id FROM kine GROUP BY name) newest"
-          + " ON newest.id = kine.id"
-          + " WHERE kine.deleted = 0"
-          + " AND kine.name NOT IN ('compact_rev_key', 'compact_rev_key_apiserver')"
-          + " ORDER BY kine.id";
-
   /** A read fails after this silence of the server. */
   private static final int SILENCE_MAX_MILLIS = 10 * 60 * 1000;
 
@@ -55,6 +43,7 @@ public final class KineTable implements AutoCloseable {
   private static final int FETCH_ROWS = 100;
 
   private final Connection connection;
+  private final String liveRows;
   private final String name;
   private final Errors errors;
   private final long revision;
@@ -78,8 +67,10 @@ public final class KineTable implements AutoCloseable {
     void row(LogRow row) throws LogException;
   }
 
-  private KineTable(Connection connection, String name, Errors errors, long revision) {
+  private KineTable(
+      Connection connection, String liveRows, String name, Errors errors, long revision) {
     this.connection = connection;
+    this.liveRows = liveRows;
     this.name = name;
     this.errors = errors;
     this.revision = revision;
@@ -91,10 +82,12 @@ public final class KineTable implements AutoCloseable {
    * @param name the database's name in messages
    */
   public static KineTable ofServer(
-      DataSource source, String name, Errors errors, Beginning beginning) throws LogException {
+      DataSource source, Sql sql, String name, Errors errors, Beginning beginning)
+      throws LogException {
     Connection connection = connect(source, name, errors);
     return open(
         connection,
+        sql,
         name,
         errors,
         () -> {
@@ -110,10 +103,10 @@ public final class KineTable implements AutoCloseable {
   }
 
   /** Begins the snapshot in a file, where every transaction is one. */
-  public static KineTable ofFile(DataSource source, String name, Errors errors)
+  public static KineTable ofFile(DataSource source, Sql sql, String name, Errors errors)
       throws LogException {
     Connection connection = connect(source, name, errors);
-    return open(connection, name, errors, () -> connection.setAutoCommit(false));
+    return open(connection, sql, name, errors, () -> connection.setAutoCommit(false));
   }
 
   private static Connection connect(DataSource source, String name, Errors errors)
@@ -129,40 +122,16 @@ public final class KineTable implements AutoCloseable {
     void run() throws SQLException;
   }
 
-  private static KineTable open(Connection connection, String name, Errors errors, Begin begin)
-      throws LogException {
+  private static KineTable open(
+      Connection connection, Sql sql, String name, Errors errors, Begin begin) throws LogException {
     try {
       begin.run();
-      return new KineTable(connection, name, errors, number(connection, NEWEST_ID));
+      KineQueries queries = new KineQueries(sql);
+      return new KineTable(
+          connection, queries.liveRows(), name, errors, queries.newestId(connection));
     } catch (SQLException e) {
-      closing(connection);
+      close(connection);
       throw errors.translate(e, "reading kine's table in " + name);
-    }
-  }
-
-  /** {@link #newestPut(Connection)} in a server's database. Closes the connection. */
-  public static long newestPut(Connection connection, Beginning beginning) throws SQLException {
-    try {
-      connection.setAutoCommit(false);
-      beginning.with(connection);
-      return newestPut(connection);
-    } finally {
-      closing(connection);
-    }
-  }
-
-  /**
-   * The revision of the newest put; 0 if the table is empty. Each kine puts a key of its own at its
-   * first start. Deletions don't count: leases go on expiring in a kine that nobody uses.
-   */
-  public static long newestPut(Connection connection) throws SQLException {
-    return number(connection, NEWEST_PUT);
-  }
-
-  private static long number(Connection connection, String query) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery(query)) {
-      return result.next() ? result.getLong(1) : 0;
     }
   }
 
@@ -175,7 +144,7 @@ public final class KineTable implements AutoCloseable {
   public void rows(Visitor visitor) throws LogException {
     try (Statement statement = connection.createStatement()) {
       statement.setFetchSize(FETCH_ROWS);
-      try (ResultSet result = statement.executeQuery(LIVE_ROWS)) {
+      try (ResultSet result = statement.executeQuery(liveRows)) {
         while (result.next()) {
           visitor.row(row(result));
         }
@@ -205,7 +174,7 @@ public final class KineTable implements AutoCloseable {
   }
 
   /** Ends the transaction first. Otherwise a pooler closes its connection to the server. */
-  private static void closing(Connection connection) {
+  public static void close(Connection connection) {
     try (connection) {
       connection.rollback();
     } catch (SQLException e) {
@@ -215,6 +184,6 @@ public final class KineTable implements AutoCloseable {
 
   @Override
   public void close() {
-    closing(connection);
+    close(connection);
   }
 }

@@ -237,10 +237,12 @@ public interface RevisionLog extends AutoCloseable {
    *
    * @return all instances that are alive, including this one, in the order in which they joined
    */
-  List<InstanceRow> announce(InstanceRow self) throws LogException;
+  default List<InstanceRow> announce(InstanceRow self) throws LogException {
+    return List.of(self);
+  }
 
   /** Removes this instance from those that are alive. */
-  void leave(InstanceRow self) throws LogException;
+  default void leave(InstanceRow self) throws LogException {}
 
   /** {@link #awaitAppend} returns it if there was no notification. */
   long NO_NOTIFICATION = 0;
@@ -252,7 +254,9 @@ public interface RevisionLog extends AutoCloseable {
    *
    * @return the newest position in a notification, or {@link #NO_NOTIFICATION}
    */
-  long awaitAppend(Duration atMost) throws InterruptedException;
+  default long awaitAppend(Duration atMost) throws InterruptedException {
+    return NO_NOTIFICATION;
+  }
 
   /** The space that the store takes without its history, by the database's own count. */
   LogSize size() throws LogException;

@@ -7,7 +7,6 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
@@ -332,14 +331,6 @@ public final class QuorumLog implements RevisionLog {
   public boolean defragment() throws LogException {
     return file.defragment();
   }
-
-  @Override
-  public List<InstanceRow> announce(InstanceRow self) {
-    return List.of(self);
-  }
-
-  @Override
-  public void leave(InstanceRow self) {}
 
   @Override
   public LogSize size() throws LogException {

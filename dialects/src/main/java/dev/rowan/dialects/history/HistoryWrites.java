@@ -1,33 +1,55 @@
 package dev.rowan.dialects.history;
 
+import static dev.rowan.migrations.Tables.HEAD;
+import static dev.rowan.migrations.Tables.HISTORY;
+import static dev.rowan.migrations.Tables.HISTORY_STATE;
+import static dev.rowan.migrations.Tables.HISTORY_VALUE;
+import static dev.rowan.migrations.Tables.LOG;
+import static dev.rowan.migrations.Tables.MOMENT;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.exists;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.sum;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.HourlyWarning;
-import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.sql.Queries;
+import dev.rowan.dialects.sql.Sql;
+import java.math.BigDecimal;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Query;
+import org.jooq.Table;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The statements that write the history. They hold their numbers, so that a dialect may send them
- * to the server together with others of the same transaction.
+ * The statements that write the history. Values are inlined, so that one round trip can carry
+ * several statements. Any thread.
  *
  * <p>Each transaction first updates the state, on which others then wait. Example, with a log that
  * was pruned up to revision 40 while nobody kept the rows, and compacted at 45:
@@ -39,140 +61,80 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class HistoryWrites {
-  /**
-   * Follows an INSERT into {@code moment}, for a revision and its time. Stored times ascend,
-   * whatever the clocks do.
-   */
-  public static final String MOMENT =
-      " (revision, time_ms) SELECT ?, GREATEST(?, COALESCE(MAX(time_ms), 0)) FROM {moment}";
-
-  /**
-   * Follows an INSERT into {@code moment}, for the first revision whose time is unknown. It stores
-   * the time 0, unless that holds already.
-   */
-  public static final String UNKNOWN_MOMENT =
-      " (revision, time_ms) SELECT ?, 0"
-          + " FROM (SELECT time_ms FROM {moment} ORDER BY revision DESC LIMIT 1) newest"
-          + " WHERE newest.time_ms > 0";
-
-  private static final String SETTLE =
-      "UPDATE {history_state} SET complete_from = CASE WHEN pruned_revision < %1$s"
-          + " THEN GREATEST(complete_from, %2$s) ELSE complete_from END,"
-          + " pruned_revision = GREATEST(pruned_revision, %1$s, %3$d)";
-
-  private static final String GAP =
-      "UPDATE {history_state} SET complete_from = GREATEST(complete_from, %2$s),"
-          + " pruned_revision = GREATEST(pruned_revision, %1$s, %3$d)"
-          + " WHERE EXISTS (SELECT 1 FROM {log} WHERE id IN (%4$s))";
-
-  private static final String LOST =
-      "UPDATE {history_state} SET complete_from = GREATEST(complete_from, %d)";
-
-  private static final String EXCLUDE =
-      "UPDATE {history_state} SET excluded = ?, complete_from = GREATEST(complete_from, %s)";
-
-  /** The rows to keep. An index takes no longer keys. */
-  private static final String KEPT =
-      " FROM {log} l WHERE l.id IN (%1$s) AND LENGTH(l.`key`) <= " + History.KEY_BYTES_MAX;
-
-  private static final String ADD_BYTES =
-      "UPDATE {history_state} SET bytes = bytes"
-          + " + (SELECT COALESCE(SUM(LENGTH(l.`key`) + COALESCE(LENGTH(l.value), 0)), 0)"
-          + KEPT
-          + ")";
-
-  private static final String ADD_ROWS =
-      "INSERT INTO {history} (id, `key`, create_revision, version, lease, value_bytes, end_revision)"
-          + " SELECT l.id, l.`key`, l.create_revision, l.version, l.lease,"
-          + " COALESCE(LENGTH(l.value), 0), %2$s"
-          + KEPT;
-
-  private static final String ADD_VALUES =
-      "INSERT INTO {history_value} (id, value) SELECT l.id, l.value"
-          + KEPT
-          + " AND LENGTH(l.value) > 0";
-
-  private static final String LOCK = "UPDATE {history_state} SET bytes = bytes";
-
-  private static final String OLDEST =
-      "SELECT id, end_revision, LENGTH(`key`) + value_bytes FROM {history}"
-          + " WHERE end_revision >= ? AND end_revision <= ? ORDER BY end_revision LIMIT ?";
-
-  /** Another instance may have deleted some of the rows. */
-  private static final String REMOVED =
-      "UPDATE {history_state} SET complete_from = GREATEST(complete_from, %2$d), bytes = bytes"
-          + " - (SELECT COALESCE(SUM(LENGTH(`key`) + value_bytes), 0) FROM {history}"
-          + " WHERE id IN (%1$s))";
-
-  /** The moment that holds for a revision. It holds for later ones too. */
-  private static final String MOMENT_OF = "SELECT MAX(revision) FROM {moment} WHERE revision <= ?";
-
-  private static final String OLD_MOMENTS =
-      "SELECT revision FROM {moment} WHERE revision < ? ORDER BY revision LIMIT ?";
-
   /** Bytes after which a step takes no further row, whether it copies or deletes them. */
   public static final long STEP_BYTES_MAX = 8 << 20;
 
   /** Rows whose lengths one query reads. MySQL reads their whole values for that. */
   private static final int LENGTHS_MAX = 100;
 
-  private static final HourlyWarning NO_SPACE = new HourlyWarning();
-  private static final HourlyWarning OTHER_KEYS = new HourlyWarning();
+  private static final Logger log = LoggerFactory.getLogger(HistoryWrites.class);
 
-  private static final Logger LOG = LoggerFactory.getLogger(HistoryWrites.class);
+  private final Sql sql;
+  private final Queries queries;
+  private final HourlyWarning otherKeys = new HourlyWarning();
 
-  private final UnaryOperator<String> sql;
-
-  /**
-   * @param sql translates a statement that has tables in braces and columns in backquotes
-   */
-  public HistoryWrites(UnaryOperator<String> sql) {
+  /** Loads jOOQ. */
+  public HistoryWrites(Sql sql) {
     this.sql = sql;
+    this.queries = new Queries(sql);
+  }
+
+  public Queries queries() {
+    return queries;
   }
 
   /**
-   * How far the log is pruned and compacted before a transaction: numbers, or SQL that selects
-   * them.
+   * How far the log is pruned and compacted before a transaction. Without it, the statements select
+   * these revisions, for which MySQL would take locks.
    */
-  public record Log(String prunedRevision, String compactRevision) {}
+  public record Known(long prunedRevision, long compactRevision) {}
 
-  /**
-   * Begins to keep rows. Notes what was pruned by an instance that didn't know of the history, and
-   * which keys aren't kept.
-   */
-  public void begin(Connection connection, Log log, List<ByteString> excluded) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.executeUpdate(state(SETTLE, log, new long[0]));
-    }
-    // Keys that were excluded until now lack their earlier rows.
-    boolean keepsMore =
-        excludesMore(new HistoryReads(connection, sql).state().excluded(), excluded);
-    String exclude = sql.apply(EXCLUDE).formatted(keepsMore ? log.compactRevision() : "0");
-    try (PreparedStatement update = connection.prepareStatement(exclude)) {
-      update.setString(
-          1, excluded.stream().map(ByteString::toStringUtf8).collect(Collectors.joining("\n")));
-      update.executeUpdate();
-    }
+  private Field<Long> pruned(@Nullable Known known) {
+    return known == null ? queries.prunedRevision() : inline(known.prunedRevision);
   }
 
-  /** Whether some prefixes exclude keys that others don't. */
-  private static boolean excludesMore(List<ByteString> some, List<ByteString> others) {
-    return some.stream().anyMatch(prefix -> others.stream().noneMatch(prefix::startsWith));
+  private static Field<Long> compacted(@Nullable Known known) {
+    return known == null ? Queries.ofHead(HEAD.COMPACT_REVISION) : inline(known.compactRevision);
+  }
+
+  private List<String> inlined(List<Query> statements) {
+    return statements.stream().map(queries::inlined).toList();
   }
 
   /**
    * Notes that rows are deleted from the log and not kept, unless another instance has moved them
    * already.
    */
-  public List<String> gap(Log log, long[] ids) {
+  public List<String> gap(@Nullable Known known, long[] ids) {
     // The second statement sees what the transaction has moved for which the first one waited.
-    return ids.length == 0 ? List.of() : List.of(lock(), state(GAP, log, ids));
+    return ids.length == 0 ? List.of() : inlined(List.of(addBytes(inline(0)), noteGap(known, ids)));
   }
 
-  private String state(String statement, Log log, long[] ids) {
-    long newest = RowId.newestRevision(ids);
-    return sql.apply(statement)
-        .formatted(log.prunedRevision(), log.compactRevision(), newest, list(ids));
+  private Query noteGap(@Nullable Known known, long[] ids) {
+    return update(HISTORY_STATE)
+        .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, compacted(known)))
+        .set(
+            HISTORY_STATE.PRUNED_REVISION,
+            greatest(
+                HISTORY_STATE.PRUNED_REVISION, pruned(known), inline(RowId.newestRevision(ids))))
+        .where(exists(selectOne().from(LOG).where(in(LOG.ID, ids))));
+  }
+
+  /** Notes that the history is complete only from a revision on. */
+  private static Query completeFrom(long revision) {
+    return update(HISTORY_STATE)
+        .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, inline(revision)));
+  }
+
+  private static Query addBytes(Field<? extends Number> bytes) {
+    return update(HISTORY_STATE).set(HISTORY_STATE.BYTES, HISTORY_STATE.BYTES.plus(bytes));
+  }
+
+  /**
+   * Counts more bytes of keys and values. With 0, it only makes others wait for the transaction.
+   */
+  public String count(long bytes) {
+    return queries.inlined(addBytes(inline(bytes)));
   }
 
   /**
@@ -193,7 +155,7 @@ public final class HistoryWrites {
    */
   public Part part(Connection connection, long[] ids, long[] ends, List<ByteString> excluded)
       throws SQLException {
-    HistoryReads reads = new HistoryReads(connection, sql);
+    LogReads reads = new LogReads(connection, sql);
     int[] kept = IntStream.range(0, ids.length).filter(i -> ends[i] > 0).toArray();
     Map<Long, Long> missing = new HashMap<>();
     long bytes = 0;
@@ -201,7 +163,7 @@ public final class HistoryWrites {
     while (next < kept.length && bytes < STEP_BYTES_MAX) {
       int[] some = Arrays.copyOfRange(kept, next, Math.min(kept.length, next + LENGTHS_MAX));
       long[] someIds = Arrays.stream(some).mapToLong(i -> ids[i]).toArray();
-      for (@Nullable BareRow row : reads.bareLogRows(someIds)) {
+      for (@Nullable BareRow row : reads.bareRows(someIds)) {
         if (bytes < STEP_BYTES_MAX) {
           int i = kept[next++];
           if (row == null) {
@@ -212,14 +174,21 @@ public final class HistoryWrites {
         }
       }
     }
-    boolean gap = kept.length < ids.length && excludesMore(excluded, reads.state().excluded());
-    return new Part(next < kept.length ? kept[next] : ids.length, lostEnd(reads, missing), gap);
+    boolean gap =
+        kept.length < ids.length
+            && Exclusions.excludeMore(excluded, Exclusions.stored(connection, sql));
+    return new Part(
+        next < kept.length ? kept[next] : ids.length, lostEnd(connection, missing), gap);
   }
 
   /** Another instance may have moved the missing rows, but an older version deletes them. */
-  private static long lostEnd(HistoryReads reads, Map<Long, Long> missing) throws SQLException {
+  private long lostEnd(Connection connection, Map<Long, Long> missing) throws SQLException {
     if (!missing.isEmpty()) {
-      missing.keySet().removeAll(reads.present(missing.keySet()));
+      long[] ids = missing.keySet().stream().mapToLong(Long::longValue).toArray();
+      queries.fetch(
+          connection,
+          select(HISTORY.ID).from(HISTORY).where(in(HISTORY.ID, ids)),
+          row -> missing.remove(row.getLong(1)));
     }
     return missing.values().stream().mapToLong(Long::longValue).max().orElse(0);
   }
@@ -230,17 +199,17 @@ public final class HistoryWrites {
    * @param ids the rows of the part
    * @param ends the end of each row; 0 for a row that isn't kept
    */
-  public List<String> keep(Log log, long[] ids, long[] ends, Part part) {
-    List<String> statements = new ArrayList<>(settle(log, ids, part.lostEnd));
+  public List<String> keep(@Nullable Known known, long[] ids, long[] ends, Part part) {
+    List<String> statements = new ArrayList<>(settle(known, ids, part.lostEnd));
     long[] dropped =
         IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
     if (part.gap && dropped.length > 0) {
-      if (OTHER_KEYS.due()) {
-        LOG.warn(
+      if (otherKeys.due()) {
+        log.warn(
             "another instance keeps keys that this one leaves out, so the history begins again."
                 + " Start all instances with the same --history-exclude");
       }
-      statements.add(state(GAP, log, dropped));
+      statements.add(queries.inlined(noteGap(known, dropped)));
     }
     List<Row> kept =
         IntStream.range(0, ids.length)
@@ -249,14 +218,45 @@ public final class HistoryWrites {
             .sorted(Comparator.comparingLong(Row::id))
             .toList();
     if (!kept.isEmpty()) {
-      String some = list(kept.stream().mapToLong(Row::id).toArray());
-      StringBuilder end = new StringBuilder();
-      find(kept, end);
-      statements.add(sql.apply(ADD_BYTES).formatted(some));
-      statements.add(sql.apply(ADD_ROWS).formatted(some, end));
-      statements.add(sql.apply(ADD_VALUES).formatted(some));
+      statements.addAll(inlined(copy(kept)));
     }
     return statements;
+  }
+
+  private static List<Query> copy(List<Row> rows) {
+    Field<Integer> keyBytes = Queries.bytes(LOG.KEY);
+    Field<Integer> valueBytes = Queries.bytesOrZero(LOG.VALUE);
+    Condition copied =
+        in(LOG.ID, rows.stream().mapToLong(Row::id).toArray())
+            .and(keyBytes.le(History.KEY_BYTES_MAX));
+    return List.of(
+        addBytes(total(keyBytes.plus(valueBytes), LOG, copied)),
+        insertInto(
+                HISTORY,
+                HISTORY.ID,
+                HISTORY.KEY,
+                HISTORY.CREATE_REVISION,
+                HISTORY.VERSION,
+                HISTORY.LEASE,
+                HISTORY.VALUE_BYTES,
+                HISTORY.END_REVISION)
+            .select(
+                select(
+                        LOG.ID,
+                        LOG.KEY,
+                        LOG.CREATE_REVISION,
+                        LOG.VERSION,
+                        LOG.LEASE,
+                        valueBytes,
+                        endOf(rows))
+                    .from(LOG)
+                    .where(copied)),
+        insertInto(HISTORY_VALUE, HISTORY_VALUE.ID, HISTORY_VALUE.VALUE)
+            .select(select(LOG.ID, LOG.VALUE).from(LOG).where(copied, valueBytes.gt(0))));
+  }
+
+  private static Field<BigDecimal> total(Field<Integer> bytes, Table<?> table, Condition rows) {
+    return field(select(coalesce(sum(bytes), BigDecimal.ZERO)).from(table).where(rows));
   }
 
   /**
@@ -264,39 +264,22 @@ public final class HistoryWrites {
    *
    * @param lostEnd as in {@link Part}
    */
-  public List<String> settle(Log log, long[] ids, long lostEnd) {
-    String settle = state(SETTLE, log, ids);
-    return lostEnd == 0 ? List.of(settle) : List.of(settle, sql.apply(LOST).formatted(lostEnd));
+  public List<String> settle(@Nullable Known known, long[] ids, long lostEnd) {
+    Query settle =
+        Queries.settleHistory(pruned(known), compacted(known), RowId.newestRevision(ids));
+    return inlined(lostEnd == 0 ? List.of(settle) : List.of(settle, completeFrom(lostEnd)));
   }
 
   private record Row(long id, long end) {}
 
-  /** Writes an expression for the end of a row, which the database finds in a few steps. */
-  private static void find(List<Row> rows, StringBuilder end) {
+  /** An expression for the end of a row, which the database finds by a binary search. */
+  private static Field<Long> endOf(List<Row> rows) {
     if (rows.size() == 1) {
-      end.append(rows.getFirst().end());
-      return;
+      return inline(rows.getFirst().end());
     }
     int middle = rows.size() / 2;
-    end.append("CASE WHEN l.id < ").append(rows.get(middle).id()).append(" THEN ");
-    find(rows.subList(0, middle), end);
-    end.append(" ELSE ");
-    find(rows.subList(middle, rows.size()), end);
-    end.append(" END");
-  }
-
-  /** Warns that rows are deleted because the database has no space for the history. */
-  public static void warnOfNoSpace(LogException.Full e) {
-    if (NO_SPACE.due()) {
-      LOG.atWarn()
-          .addKeyValue("error", e.getMessage())
-          .log("the database has no space left for the history: compacted changes are lost");
-    }
-  }
-
-  /** Makes others wait until the end of the transaction. */
-  public String lock() {
-    return sql.apply(LOCK);
+    return when(LOG.ID.lt(rows.get(middle).id()), endOf(rows.subList(0, middle)))
+        .otherwise(endOf(rows.subList(middle, rows.size())));
   }
 
   /**
@@ -316,33 +299,38 @@ public final class HistoryWrites {
    */
   public Step expireRows(Connection connection, long fromEnd, long throughEnd, int rowsMax)
       throws SQLException {
-    List<Long> ids = new ArrayList<>();
-    long lastEnd = 0;
-    long bytes = 0;
-    try (PreparedStatement select = connection.prepareStatement(sql.apply(OLDEST))) {
-      select.setLong(1, fromEnd);
-      select.setLong(2, throughEnd);
-      select.setInt(3, Math.min(rowsMax, History.ROWS_MAX));
-      try (ResultSet result = select.executeQuery()) {
-        while (bytes < STEP_BYTES_MAX && result.next()) {
-          ids.add(result.getLong(1));
-          lastEnd = result.getLong(2);
-          bytes += result.getLong(3);
-        }
-      }
-    }
-    if (ids.isEmpty()) {
+    Field<Integer> rowBytes = Queries.bytes(HISTORY.KEY).plus(HISTORY.VALUE_BYTES);
+    List<Row> rows = new ArrayList<>();
+    long[] bytes = {0};
+    queries.fetch(
+        connection,
+        select(HISTORY.ID, HISTORY.END_REVISION, rowBytes)
+            .from(HISTORY)
+            .where(HISTORY.END_REVISION.between(fromEnd, throughEnd))
+            .orderBy(HISTORY.END_REVISION)
+            .limit(Math.min(rowsMax, History.ROWS_MAX)),
+        row -> {
+          if (bytes[0] < STEP_BYTES_MAX) {
+            rows.add(new Row(row.getLong(1), row.getLong(2)));
+            bytes[0] += row.getLong(3);
+          }
+        });
+    if (rows.isEmpty()) {
       return new Step(0, 0, List.of());
     }
-    String expired = list(ids.stream().mapToLong(Long::longValue).toArray());
+    long[] ids = rows.stream().mapToLong(Row::id).toArray();
+    long lastEnd = rows.getLast().end();
     return new Step(
-        ids.size(),
+        ids.length,
         lastEnd,
-        List.of(
-            lock(),
-            sql.apply(REMOVED).formatted(expired, lastEnd),
-            sql.apply("DELETE FROM {history_value} WHERE id IN (%s)").formatted(expired),
-            sql.apply("DELETE FROM {history} WHERE id IN (%s)").formatted(expired)));
+        inlined(
+            List.of(
+                completeFrom(lastEnd),
+                // Another instance may have deleted some of the rows while the first statement
+                // waited.
+                addBytes(total(rowBytes, HISTORY, in(HISTORY.ID, ids)).neg()),
+                deleteFrom(HISTORY_VALUE).where(in(HISTORY_VALUE.ID, ids)),
+                deleteFrom(HISTORY).where(in(HISTORY.ID, ids)))));
   }
 
   /**
@@ -350,31 +338,33 @@ public final class HistoryWrites {
    * then begins with a time, so that everybody can learn since when it is complete.
    */
   public Step expireTimes(Connection connection, long through, int timesMax) throws SQLException {
-    long oldest = new HistoryReads(connection, sql).number(MOMENT_OF, through);
-    int count = 0;
-    long last = 0;
-    try (PreparedStatement select = connection.prepareStatement(sql.apply(OLD_MOMENTS))) {
-      select.setLong(1, oldest);
-      select.setInt(2, Math.min(timesMax, History.ROWS_MAX));
-      try (ResultSet result = select.executeQuery()) {
-        while (result.next()) {
-          count++;
-          last = result.getLong(1);
-        }
-      }
-    }
+    // The moment that holds for a revision holds for later ones too.
+    long oldest =
+        queries.number(
+            connection,
+            select(max(MOMENT.REVISION)).from(MOMENT).where(MOMENT.REVISION.le(through)));
+    List<Long> old = new ArrayList<>();
+    queries.fetch(
+        connection,
+        select(MOMENT.REVISION)
+            .from(MOMENT)
+            .where(MOMENT.REVISION.lt(oldest))
+            .orderBy(MOMENT.REVISION)
+            .limit(Math.min(timesMax, History.ROWS_MAX)),
+        row -> old.add(row.getLong(1)));
     long future = System.currentTimeMillis() + History.CLOCKS_DIFFER_MAX.toMillis();
     return new Step(
-        count,
+        old.size(),
         0,
-        List.of(
-            sql.apply(LOST).formatted(oldest),
-            sql.apply("DELETE FROM {moment} WHERE revision <= %d").formatted(last),
-            sql.apply("UPDATE {moment} SET time_ms = 0 WHERE time_ms > %d").formatted(future)));
+        inlined(
+            List.of(
+                completeFrom(oldest),
+                deleteFrom(MOMENT).where(MOMENT.REVISION.le(old.isEmpty() ? 0 : old.getLast())),
+                update(MOMENT).set(MOMENT.TIME_MS, 0L).where(MOMENT.TIME_MS.gt(future)))));
   }
 
-  /** Writes numbers as SQL lists them. */
-  static String list(long[] numbers) {
-    return LongStream.of(numbers).mapToObj(Long::toString).collect(Collectors.joining(","));
+  /** Whether a column has one of these ids, which are inlined. */
+  static Condition in(Field<Long> column, long[] ids) {
+    return column.in(LongStream.of(ids).mapToObj(id -> inline(id)).toList());
   }
 }

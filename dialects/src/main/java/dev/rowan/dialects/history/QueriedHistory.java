@@ -1,59 +1,323 @@
 package dev.rowan.dialects.history;
 
+import static dev.rowan.migrations.Tables.HEAD;
+import static dev.rowan.migrations.Tables.HISTORY;
+import static dev.rowan.migrations.Tables.HISTORY_STATE;
+import static dev.rowan.migrations.Tables.HISTORY_VALUE;
+import static dev.rowan.migrations.Tables.MOMENT;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.or;
+import static org.jooq.impl.DSL.position;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectCount;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.substring;
+import static org.jooq.impl.DSL.val;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.History;
+import dev.rowan.dialects.HourlyWarning;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.sql.Queries;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.OrderField;
+import org.jooq.Select;
+import org.jooq.SelectJoinStep;
+import org.jooq.Table;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** A history that is read by the same queries in each database. Dialects open the connections. */
+/**
+ * The reads of the history, which are the same in every database. With a million rows, each takes
+ * less than 0.3 s. Dialects open the connections, and write. Any thread.
+ */
 public abstract class QueriedHistory implements History {
-  /** One read. */
+  private static final Logger LOG = LoggerFactory.getLogger(QueriedHistory.class);
+
+  /**
+   * Changes in a range of keys that are sorted by id. If there are more, it is quicker to look at
+   * all changes from the newest on, until enough of them are in the range.
+   */
+  private static final int SORTED_MAX = 10_000;
+
+  /** Rows or times that one query looks for one by one. SQLite allows 1,000 conditions. */
+  private static final int TOGETHER = 250;
+
+  private final LazyWrites statements;
+  private final HourlyWarning noSpace = new HourlyWarning();
+
+  /** Work on a connection in autocommit. */
   protected interface Read<T> {
-    T of(HistoryReads reads) throws SQLException;
+    T on(Connection connection) throws SQLException;
+  }
+
+  protected QueriedHistory(LazyWrites statements) {
+    this.statements = statements;
   }
 
   /** Reads on a connection of the dialect's. */
   protected abstract <T> T read(Read<T> read) throws LogException;
 
+  /** Warns that rows are deleted because the database has no space for the history. */
+  protected final void warnOfNoSpace(LogException.Full e) {
+    if (noSpace.due()) {
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("the database has no space left for the history: compacted changes are lost");
+    }
+  }
+
+  private void fetch(Select<?> query, Queries.RowReader reader) throws LogException {
+    Queries loaded = statements.get().queries();
+    var _ =
+        read(connection -> {
+          loaded.fetch(connection, query, reader);
+          return connection;
+        });
+  }
+
+  private long number(Select<?> query) throws LogException {
+    Queries loaded = statements.get().queries();
+    return read(connection -> loaded.number(connection, query));
+  }
+
   @Override
   public State state() throws LogException {
-    return read(HistoryReads::state);
+    List<State> found = new ArrayList<>();
+    fetch(
+        select(HISTORY_STATE.COMPLETE_FROM, HISTORY_STATE.BYTES, HISTORY_STATE.EXCLUDED)
+            .from(HISTORY_STATE),
+        row ->
+            found.add(
+                new State(row.getLong(1), row.getLong(2), Exclusions.parse(row.getString(3)))));
+    return found.getLast();
   }
 
   @Override
   public Page at(long revision, Keys keys, int rowsMax) throws LogException {
-    return read(reads -> reads.at(revision, keys, rowsMax));
+    Place end = searchEnd(keys, range(HISTORY.KEY, keys.from(), keys.to()), HISTORY.KEY);
+    Condition current =
+        range(HISTORY.KEY, keys.from(), end == null ? keys.to() : end.nextKey())
+            .and(HISTORY.END_REVISION.gt(revision))
+            .and(HISTORY.ID.le(RowId.last(revision)));
+    return page(keys, current, HISTORY.KEY, rowsMax, end);
   }
 
+  /** An expression in place of a column keeps a database from choosing the column's index. */
   @Override
   public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    return read(reads -> reads.changes(afterId, beforeId, keys, deletionsOnly, rowsMax));
+    // The index of deletions applies only to a literal.
+    Condition kind = deletionsOnly ? HISTORY.VERSION.eq(inline(0L)) : noCondition();
+    Condition range = range(HISTORY.KEY, keys.from(), keys.to());
+    Table<?> some = selectOne().from(HISTORY).where(range).limit(inline(SORTED_MAX)).asTable("n");
+    if (number(selectCount().from(some)) < SORTED_MAX) {
+      Field<Long> id = HISTORY.ID.plus(inline(0));
+      return page(
+          keys, range.and(between(id, afterId, beforeId)).and(kind), id.desc(), rowsMax, null);
+    }
+    Place last =
+        searchEnd(keys, between(HISTORY.ID, afterId, beforeId).and(kind), HISTORY.ID.desc());
+    // That row may be outside of the range, so its key isn't passed on.
+    long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
+    Place end = firstId > afterId ? new Place(firstId, ByteString.EMPTY) : null;
+    Field<byte[]> key = substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
+    Condition rows =
+        range(key, keys.from(), keys.to())
+            .and(between(HISTORY.ID, Math.max(afterId, firstId - 1), beforeId))
+            .and(kind);
+    return page(keys, rows, HISTORY.ID.desc(), rowsMax, end);
   }
+
+  private static Condition between(Field<Long> id, long afterId, long beforeId) {
+    return id.lt(beforeId).and(id.gt(afterId));
+  }
+
+  private static Condition range(Field<byte[]> key, ByteString from, @Nullable ByteString to) {
+    return key.ge(from.toByteArray()).and(to == null ? noCondition() : key.lt(to.toByteArray()));
+  }
+
+  /**
+   * Finds the last row that a search looks at, so that its time has a limit.
+   *
+   * @return null if the search may look at all rows
+   */
+  private @Nullable Place searchEnd(Keys keys, Condition rows, OrderField<?> order)
+      throws LogException {
+    List<Place> found = new ArrayList<>();
+    if (!keys.containing().isEmpty()) {
+      fetch(
+          select(HISTORY.ID, HISTORY.KEY)
+              .from(HISTORY)
+              .where(rows)
+              .orderBy(order)
+              .limit(inline(1))
+              .offset(inline(SEARCHED_MAX - 1)),
+          row -> found.add(new Place(row.getLong(1), ByteString.copyFrom(row.getBytes(2)))));
+    }
+    return found.isEmpty() ? null : found.getLast();
+  }
+
+  /**
+   * Reads the first rows whose keys contain what is asked for.
+   *
+   * @param end where the condition ends the search; null if no row follows
+   */
+  private Page page(
+      Keys keys, Condition rows, OrderField<?> order, int rowsMax, @Nullable Place end)
+      throws LogException {
+    Field<String> part = val(keys.containing().toByteArray()).coerce(String.class);
+    Condition containing =
+        keys.containing().isEmpty()
+            ? noCondition()
+            : position(HISTORY.KEY.coerce(String.class), part).gt(inline(0));
+    Select<?> query = bareRows().where(containing, rows).orderBy(order).limit(rowsMax);
+    Queries loaded = statements.get().queries();
+    List<BareRow> found =
+        read(connection -> {
+          List<BareRow> read = new ArrayList<>();
+          loaded.fetch(connection, query, row -> read.add(Columns.bareRow(row)));
+          return read;
+        });
+    return found.size() < rowsMax
+        ? new Page(found, end)
+        : new Page(found, new Place(found.getLast().id(), found.getLast().key()));
+  }
+
+  private static SelectJoinStep<?> bareRows() {
+    return select(
+            HISTORY.ID,
+            HISTORY.KEY,
+            HISTORY.CREATE_REVISION,
+            HISTORY.VERSION,
+            HISTORY.LEASE,
+            HISTORY.VALUE_BYTES,
+            HISTORY.END_REVISION)
+        .from(HISTORY);
+  }
+
+  /** A row's end: the revision at which its key changed. */
+  private record End(ByteString key, long revision) {}
 
   @Override
   public List<@Nullable BareRow> before(List<ByteString> keys, long[] beforeIds)
       throws LogException {
-    return read(reads -> reads.before(keys, beforeIds));
+    Map<End, BareRow> rows = new HashMap<>();
+    for (int from = 0; from < beforeIds.length; from += TOGETHER) {
+      List<Condition> replaced = new ArrayList<>();
+      for (int i = from; i < Math.min(beforeIds.length, from + TOGETHER); i++) {
+        replaced.add(
+            HISTORY
+                .KEY
+                .eq(keys.get(i).toByteArray())
+                .and(HISTORY.END_REVISION.eq(RowId.revision(beforeIds[i])))
+                .and(HISTORY.ID.lt(beforeIds[i])));
+      }
+      fetch(
+          bareRows().where(or(replaced)),
+          result -> {
+            BareRow row = Columns.bareRow(result);
+            rows.put(new End(row.key(), result.getLong(7)), row);
+          });
+    }
+    List<@Nullable BareRow> found = new ArrayList<>();
+    for (int i = 0; i < beforeIds.length; i++) {
+      found.add(rows.get(new End(keys.get(i), RowId.revision(beforeIds[i]))));
+    }
+    return found;
   }
 
   @Override
   public List<@Nullable LogRow> rows(long[] ids) throws LogException {
-    return read(reads -> reads.rows(ids));
+    Map<Long, LogRow> rows = new HashMap<>();
+    for (int from = 0; from < ids.length; from += ROWS_MAX) {
+      long[] some = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + ROWS_MAX));
+      fetch(
+          select(
+                  HISTORY.ID,
+                  HISTORY.KEY,
+                  HISTORY.CREATE_REVISION,
+                  HISTORY.VERSION,
+                  HISTORY.LEASE,
+                  HISTORY_VALUE.VALUE)
+              .from(HISTORY)
+              .leftJoin(HISTORY_VALUE)
+              .on(HISTORY_VALUE.ID.eq(HISTORY.ID))
+              .where(HistoryWrites.in(HISTORY.ID, some)),
+          row -> rows.put(row.getLong(1), Columns.row(row)));
+    }
+    List<@Nullable LogRow> found = new ArrayList<>();
+    LongStream.of(ids).forEach(id -> found.add(rows.get(id)));
+    return found;
   }
 
   @Override
   public long[] times(long[] revisions) throws LogException {
-    return read(reads -> reads.times(revisions));
+    long[] times = new long[revisions.length];
+    for (int from = 0; from < revisions.length; from += TOGETHER) {
+      int first = from;
+      int count = Math.min(revisions.length - from, TOGETHER);
+      fetch(
+          select(
+              Arrays.stream(revisions, from, from + count)
+                  .mapToObj(QueriedHistory::timeOf)
+                  .toList()),
+          row -> {
+            for (int i = 0; i < count; i++) {
+              times[first + i] = row.getLong(i + 1);
+            }
+          });
+    }
+    return times;
   }
 
+  private static Field<Long> timeOf(long revision) {
+    return field(
+        select(MOMENT.TIME_MS)
+            .from(MOMENT)
+            .where(MOMENT.REVISION.le(revision))
+            .orderBy(MOMENT.REVISION.desc())
+            .limit(inline(1)));
+  }
+
+  /**
+   * Selects the revision before the next moment, or the newest one. It is one query, because a
+   * write between two would change the answer.
+   */
   @Override
   public long revisionAt(Instant time) throws LogException {
-    return read(reads -> reads.revisionAt(time));
+    Table<?> moment =
+        select(MOMENT.REVISION)
+            .from(MOMENT)
+            .where(MOMENT.TIME_MS.gt(inline(0L)), MOMENT.TIME_MS.le(time.toEpochMilli()))
+            .orderBy(MOMENT.TIME_MS.desc(), MOMENT.REVISION.desc())
+            .limit(inline(1))
+            .asTable("m");
+    Field<Long> beforeNext =
+        field(
+            select(min(MOMENT.REVISION).minus(inline(1)))
+                .from(MOMENT)
+                .where(MOMENT.REVISION.gt(moment.field(MOMENT.REVISION))));
+    return Math.max(
+        0, number(select(coalesce(beforeNext, Queries.ofHead(HEAD.REVISION))).from(moment)));
   }
 }

@@ -6,9 +6,9 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
 import dev.rowan.dialects.server.Verdict;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -46,12 +46,6 @@ final class MysqlAppend {
           + " SELECT MAX(h.position) + 1, ?, ?, ? FROM head h WHERE h.position = ? AND h.token = ?"
           + " AND "
           + TAKES_WRITES;
-
-  private static final String TIME =
-      "INSERT IGNORE INTO moment" + MysqlDatabase.statement(HistoryWrites.MOMENT);
-
-  private static final String UNKNOWN_TIME =
-      "INSERT IGNORE INTO moment" + MysqlDatabase.statement(HistoryWrites.UNKNOWN_MOMENT);
 
   private static final String VERDICT =
       "SELECT (SELECT token FROM head WHERE position = ?),"
@@ -175,11 +169,11 @@ final class MysqlAppend {
     }
   }
 
-  private static void addTime(MysqlPackets packets, long revision, long timeMillis) {
+  private void addTime(MysqlPackets packets, long revision, long timeMillis) {
     if (timeMillis == Batch.UNKNOWN_TIME) {
-      packets.add(UNKNOWN_TIME, revision);
+      packets.add(database.sql().text(Rendered.UNKNOWN_MOMENT), revision);
     } else {
-      packets.add(TIME, revision, timeMillis);
+      packets.add(database.sql().text(Rendered.MOMENT), revision, timeMillis);
     }
   }
 

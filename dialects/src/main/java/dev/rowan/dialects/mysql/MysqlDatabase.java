@@ -5,6 +5,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -70,6 +71,7 @@ public final class MysqlDatabase extends ServerDatabase {
           // Queries hold keys and values.
           "dumpQueriesOnException", "false");
 
+  private final Sql sql = Sql.mysql();
   private final String database;
   private final MysqlSource source;
 
@@ -119,12 +121,8 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   @Override
-  public String sql(String statement) {
-    return statement(statement);
-  }
-
-  static String statement(String withBraces) {
-    return withBraces.replace("{", "").replace("}", "");
+  public Sql sql() {
+    return sql;
   }
 
   @Override

@@ -1,7 +1,6 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
@@ -11,8 +10,6 @@ import dev.rowan.dialects.server.ServerLog;
 import dev.rowan.dialects.server.ServerReads;
 import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,23 +30,6 @@ import org.slf4j.LoggerFactory;
  */
 final class MysqlLog extends ServerLog {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlLog.class);
-
-  private static final String ANNOUNCE =
-      """
-      INSERT INTO instance (id, member_id, name, client_urls, joined, seen)
-      VALUES (?, ?, ?, ?, UTC_TIMESTAMP(6), UTC_TIMESTAMP(6))
-      ON DUPLICATE KEY UPDATE seen = VALUES(seen), client_urls = VALUES(client_urls)
-      """;
-
-  private static final String FORGET =
-      "DELETE FROM instance WHERE seen < UTC_TIMESTAMP(6) - INTERVAL 1 DAY";
-
-  private static final String LIVING =
-      """
-      SELECT id, member_id, name, client_urls FROM instance
-      WHERE id = ? OR seen > UTC_TIMESTAMP(6) - INTERVAL ? SECOND
-      ORDER BY joined, id
-      """;
 
   private final MysqlDatabase database;
   private final MysqlConnections connections;
@@ -136,11 +115,12 @@ final class MysqlLog extends ServerLog {
   }
 
   @Override
-  protected void prune(
-      Connection connection, long[] ids, Function<HistoryWrites.Log, List<String>> before)
+  protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException {
     ServerReads.Snapshot now = reads.head(connection);
-    List<String> all = new ArrayList<>(before.apply(known(now)));
+    List<String> all =
+        new ArrayList<>(
+            before.of(new HistoryWrites.Known(now.prunedRevision(), now.head().compactRevision())));
     all.addAll(MysqlAppend.pruning(now, ids));
     transact(connection, all);
     space.pruned();
@@ -155,26 +135,7 @@ final class MysqlLog extends ServerLog {
   protected List<InstanceRow> announce(Connection connection, InstanceRow self)
       throws SQLException, LogException {
     refuseReplica(connection);
-    // One packet, as the driver sends several statements.
-    String all = ANNOUNCE + ";" + FORGET + ";" + LIVING;
-    try (PreparedStatement announce = connection.prepareStatement(all)) {
-      announce.setLong(1, self.id());
-      announce.setLong(2, self.memberId());
-      announce.setString(3, self.name());
-      announce.setString(4, String.join("\n", self.clientUrls()));
-      announce.setLong(5, self.id());
-      announce.setLong(6, INSTANCE_LIVES.toSeconds());
-      announce.execute();
-      List<InstanceRow> living = new ArrayList<>();
-      while (announce.getMoreResults() || announce.getUpdateCount() != -1) {
-        try (ResultSet result = announce.getResultSet()) {
-          while (result != null && result.next()) {
-            living.add(Columns.instance(result));
-          }
-        }
-      }
-      return living;
-    }
+    return super.announce(connection, self);
   }
 
   @Override

@@ -27,21 +27,24 @@ final class MysqlReads extends ServerReads {
 
   private static final String HEAD_AND_TOKEN =
       HEAD
-          + ", @@global.read_only, @@innodb_read_only, (SELECT token FROM {head} WHERE position = ?)"
+          + ", @@global.read_only, @@innodb_read_only, (SELECT token FROM head WHERE position = ?)"
           + ", s.schema_version"
-          + FROM_HEAD;
+          + " FROM store s, (SELECT * FROM head ORDER BY position DESC LIMIT 1) h";
+
+  private static final String ROW =
+      "SELECT id, `key`, create_revision, version, lease, value FROM log";
 
   private final MysqlLag lag;
 
   MysqlReads(MysqlDatabase database, MysqlLag lag) {
-    super(database, "bucket", "LENGTH");
+    super(database);
     this.lag = lag;
   }
 
   @Override
   protected Snapshot head(Connection connection, @Nullable Long position)
       throws SQLException, LogException {
-    try (PreparedStatement select = prepare(connection, HEAD_AND_TOKEN)) {
+    try (PreparedStatement select = connection.prepareStatement(HEAD_AND_TOKEN)) {
       select.setObject(1, position);
       try (ResultSet result = select.executeQuery()) {
         if (!result.next()) {
@@ -89,7 +92,8 @@ final class MysqlReads extends ServerReads {
           Arrays.stream(ids, from, Math.min(ids.length, from + IDS_MAX))
               .mapToObj(Long::toString)
               .collect(Collectors.joining(","));
-      try (PreparedStatement select = prepare(connection, ROW + " WHERE id IN (" + some + ")")) {
+      try (PreparedStatement select =
+          connection.prepareStatement(ROW + " WHERE id IN (" + some + ")")) {
         select.setFetchSize(FETCHED_ROWS);
         try (ResultSet result = select.executeQuery()) {
           found.take(result);

@@ -112,7 +112,7 @@ final class PostgresAppend {
     String sql = APPEND + (meta ? META : "") + (withTime ? time : "") + COUNT;
     // A turn has a transaction, which ends in the same round trip.
     String end = connection.getAutoCommit() ? "" : "; COMMIT";
-    try (PreparedStatement append = connection.prepareStatement(schema.sql(sql + end))) {
+    try (PreparedStatement append = connection.prepareStatement(schema.qualify(sql + end))) {
       append.setLong(1, batch.revision());
       append.setLong(2, batch.compactRevision());
       append.setLong(3, batch.token());
@@ -197,7 +197,8 @@ final class PostgresAppend {
    */
   static void awaitStandbys(Connection connection, PostgresSchema schema) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.executeUpdate(schema.sql("UPDATE {store} SET pruned_revision = pruned_revision"));
+      statement.executeUpdate(
+          schema.qualify("UPDATE {store} SET pruned_revision = pruned_revision"));
     }
     if (!connection.getAutoCommit()) {
       connection.commit();
@@ -208,7 +209,7 @@ final class PostgresAppend {
       throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
-            schema.sql(
+            schema.qualify(
                 "SELECT (SELECT token FROM {head} WHERE position = ?),"
                     + " (SELECT max(position) FROM {head})"))) {
       select.setLong(1, position);
@@ -221,7 +222,7 @@ final class PostgresAppend {
 
   /** Deletes rows, and forgets old batches. */
   static void prune(Connection connection, PostgresSchema schema, long[] ids) throws SQLException {
-    try (PreparedStatement prune = connection.prepareStatement(schema.sql(PRUNE))) {
+    try (PreparedStatement prune = connection.prepareStatement(schema.qualify(PRUNE))) {
       prune.setLong(1, RowId.newestRevision(ids));
       prune.setLong(2, RevisionLog.BATCHES_REMEMBERED);
       setArray(prune, 3, "int8", ids);
@@ -235,7 +236,7 @@ final class PostgresAppend {
   static String pruning(PostgresSchema schema, long[] ids) {
     String all = Arrays.stream(ids).mapToObj(Long::toString).collect(Collectors.joining(","));
     return schema
-        .sql(PRUNE_TEMPLATE)
+        .qualify(PRUNE_TEMPLATE)
         .formatted(
             RowId.newestRevision(ids),
             RevisionLog.BATCHES_REMEMBERED,

@@ -9,6 +9,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -42,7 +43,7 @@ final class PostgresChanges {
       FROM {meta} WHERE position > ?
       ORDER BY 1, 2
       """
-          .formatted(PostgresReads.HEAD_AND_ROLE, PostgresReads.TOKEN_AT, PostgresReads.VALUE_ROWS);
+          .formatted(PostgresReads.HEAD_AND_ROLE, PostgresReads.TOKEN_AT, Rendered.VALUE_ROWS);
 
   private PostgresChanges() {}
 
@@ -51,7 +52,7 @@ final class PostgresChanges {
     /** Returns all that followed the head; null if there may be more than was found. */
     @Nullable Changes all(Head known, int rowsMax) throws LogException {
       ChangesPage page = snapshot.pageAfter(known, rowsMax);
-      boolean more = rows.size() == PostgresReads.VALUE_ROWS;
+      boolean more = rows.size() == Rendered.VALUE_ROWS;
       for (LogRow row : rows) {
         more = more || !page.add(row);
       }
@@ -74,7 +75,7 @@ final class PostgresChanges {
 
     Found find(Connection connection, PostgresSchema schema, Head known)
         throws SQLException, LogException {
-      try (PreparedStatement select = connection.prepareStatement(schema.sql(sql))) {
+      try (PreparedStatement select = connection.prepareStatement(schema.qualify(sql))) {
         select.setLong(1, known.position());
         select.setLong(2, RowId.last(known.revision()));
         select.setLong(3, known.position());

@@ -7,6 +7,7 @@ import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.postgres.PostgresSource.Use;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -133,8 +134,13 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   @Override
-  public String sql(String statement) {
-    return schema().sql(statement);
+  public Sql sql() {
+    return schema().sql();
+  }
+
+  @Override
+  protected Sql kineSql() {
+    return Sql.postgres(null);
   }
 
   @Override

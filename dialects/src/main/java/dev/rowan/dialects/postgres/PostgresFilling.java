@@ -49,8 +49,10 @@ final class PostgresFilling extends ServerFilling {
 
   @Override
   public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
-    try (PreparedStatement insertRows = connection.prepareStatement(database.sql(ROWS));
-        PreparedStatement insertMeta = connection.prepareStatement(database.sql(META))) {
+    try (PreparedStatement insertRows =
+            connection.prepareStatement(database.schema().qualify(ROWS));
+        PreparedStatement insertMeta =
+            connection.prepareStatement(database.schema().qualify(META))) {
       if (!rows.isEmpty()) {
         PostgresAppend.bindRows(insertRows, 1, rows);
         insertRows.executeUpdate();
@@ -67,8 +69,9 @@ final class PostgresFilling extends ServerFilling {
 
   @Override
   protected void commit(Head head, long prunedRevision) throws LogException {
-    try (PreparedStatement notePruned = connection.prepareStatement(database.sql(PRUNED));
-        PreparedStatement moveHead = connection.prepareStatement(database.sql(HEAD))) {
+    try (PreparedStatement notePruned =
+            connection.prepareStatement(database.schema().qualify(PRUNED));
+        PreparedStatement moveHead = connection.prepareStatement(database.schema().qualify(HEAD))) {
       notePruned.setLong(1, prunedRevision);
       notePruned.executeUpdate();
       moveHead.setLong(1, head.position());

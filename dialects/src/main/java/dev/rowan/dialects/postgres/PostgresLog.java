@@ -1,23 +1,18 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.server.ServerLog;
 import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,33 +25,12 @@ import org.slf4j.LoggerFactory;
 final class PostgresLog extends ServerLog {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresLog.class);
 
-  /** By the server's clock. */
-  private static final String ANNOUNCE =
-      """
-      WITH gone AS (
-        DELETE FROM {instance} WHERE seen < now() - interval '1 day' AND id <> ?
-      ), self AS (
-        INSERT INTO {instance} (id, member_id, name, client_urls, joined, seen)
-        VALUES (?, ?, ?, ?, now(), now())
-        ON CONFLICT (id) DO UPDATE SET seen = now(), client_urls = EXCLUDED.client_urls
-        RETURNING *
-      )
-      SELECT id, member_id, name, client_urls, joined FROM self
-      UNION ALL
-      SELECT id, member_id, name, client_urls, joined FROM {instance}
-      WHERE id <> ? AND seen > now() - ? * interval '1 s'
-      ORDER BY joined, id
-      """;
-
   private final PostgresDatabase database;
   private final PostgresSchema schema;
   private final PostgresConnections connections;
   private final PostgresListener listener;
   private final PostgresNotifier notifier;
   private final PostgresTurn turn;
-
-  /** Selects how far the log is pruned. Queries take no locks here. */
-  private final HistoryWrites.Log pruned;
 
   /** Whether other instances were alive when this one last announced itself. */
   private volatile boolean others = true;
@@ -72,10 +46,6 @@ final class PostgresLog extends ServerLog {
     this.notifier =
         new PostgresNotifier(connections, schema.channel(), Long.toString(listener.sender()));
     this.turn = new PostgresTurn(connections, schema);
-    this.pruned =
-        new HistoryWrites.Log(
-            schema.sql("(SELECT pruned_revision FROM {store})"),
-            schema.sql("(SELECT compact_revision FROM {head} ORDER BY position DESC LIMIT 1)"));
   }
 
   @Override
@@ -151,10 +121,9 @@ final class PostgresLog extends ServerLog {
   }
 
   @Override
-  protected void prune(
-      Connection connection, long[] ids, Function<HistoryWrites.Log, List<String>> before)
+  protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException {
-    List<String> all = new ArrayList<>(before.apply(pruned));
+    List<String> all = new ArrayList<>(before.of(null));
     if (all.isEmpty()) {
       PostgresAppend.prune(connection, schema, ids);
     } else {
@@ -178,27 +147,6 @@ final class PostgresLog extends ServerLog {
     List<InstanceRow> living = super.announce(self);
     others = living.size() > 1;
     return living;
-  }
-
-  @Override
-  protected List<InstanceRow> announce(Connection connection, InstanceRow self)
-      throws SQLException {
-    try (PreparedStatement announce = connection.prepareStatement(schema.sql(ANNOUNCE))) {
-      announce.setLong(1, self.id());
-      announce.setLong(2, self.id());
-      announce.setLong(3, self.memberId());
-      announce.setString(4, self.name());
-      announce.setString(5, String.join("\n", self.clientUrls()));
-      announce.setLong(6, self.id());
-      announce.setLong(7, INSTANCE_LIVES.toSeconds());
-      List<InstanceRow> living = new ArrayList<>();
-      try (ResultSet result = announce.executeQuery()) {
-        while (result.next()) {
-          living.add(Columns.instance(result));
-        }
-      }
-      return living;
-    }
   }
 
   @Override

@@ -14,11 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /** PostgreSQL's queries that read the log. */
 final class PostgresReads extends ServerReads {
-  static final String HEAD_AND_ROLE = HEAD + ", pg_is_in_recovery(), s.schema_version" + FROM_HEAD;
+  static final String HEAD_AND_ROLE =
+      HEAD
+          + ", pg_is_in_recovery(), s.schema_version"
+          + " FROM {store} s, (SELECT * FROM {head} ORDER BY position DESC LIMIT 1) h";
 
   static final String TOKEN_AT = "(SELECT token FROM {head} WHERE position = ?)";
 
-  private static final String ROWS = ROW + " WHERE id = ANY (?)";
+  private static final String ROWS =
+      "SELECT id, key, create_revision, version, lease, value FROM {log} WHERE id = ANY (?)";
 
   /**
    * Ends with the first row that exceeds a limit, because the driver holds a whole result in
@@ -35,7 +39,7 @@ final class PostgresReads extends ServerReads {
   private final PostgresSchema schema;
 
   PostgresReads(PostgresDatabase database) {
-    super(database, "bucket COLLATE \"C\"", "octet_length");
+    super(database);
     this.schema = database.schema();
   }
 
@@ -51,6 +55,10 @@ final class PostgresReads extends ServerReads {
       noteVersion(connection, result.getInt(9));
       return snapshotOfPrimary(result, 1, token);
     }
+  }
+
+  private PreparedStatement prepare(Connection connection, String statement) throws SQLException {
+    return connection.prepareStatement(schema.qualify(statement));
   }
 
   private @Nullable Long tokenAt(Connection connection, long position) throws SQLException {

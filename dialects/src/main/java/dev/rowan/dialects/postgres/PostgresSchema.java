@@ -1,5 +1,6 @@
 package dev.rowan.dialects.postgres;
 
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -12,11 +13,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema that holds the store's tables. Statements have tables in braces, and may have columns
- * in backquotes:
+ * The schema that holds the store's tables. PostgreSQL's own statements have tables in braces:
  *
  * <pre>
- * SELECT `key` FROM {log}    is sent as    SELECT key FROM "public".log
+ * SELECT key FROM {log}    is sent as    SELECT key FROM "public".log
  * </pre>
  *
  * <p>So no statement depends on the connection's {@code search_path}. Behind a pooler another
@@ -42,6 +42,7 @@ final class PostgresSchema {
       """;
 
   private final String name;
+  private final Sql sql;
 
   /** Statements as they are sent, by the statements with braces. There are about thirty. */
   private final Map<String, String> statements = new ConcurrentHashMap<>();
@@ -51,6 +52,7 @@ final class PostgresSchema {
       throw new SQLException("a schema whose name has a ' is not supported");
     }
     this.name = name;
+    this.sql = Sql.postgres(name);
   }
 
   /**
@@ -101,17 +103,20 @@ final class PostgresSchema {
     return name;
   }
 
-  /** Returns a statement as it is sent. */
-  String sql(String withBraces) {
-    String known = statements.get(withBraces);
-    return known == null ? statements.computeIfAbsent(withBraces, this::qualify) : known;
+  /** The statements that all databases share. */
+  Sql sql() {
+    return sql;
   }
 
-  private String qualify(String withBraces) {
-    String quoted = '"' + name.replace("\"", "\"\"") + "\".";
-    return TABLE
-        .matcher(withBraces.replace("`", ""))
-        .replaceAll(Matcher.quoteReplacement(quoted) + "$1");
+  /** Returns a statement as it is sent. */
+  String qualify(String withBraces) {
+    String known = statements.get(withBraces);
+    return known == null ? statements.computeIfAbsent(withBraces, this::replaceBraces) : known;
+  }
+
+  private String replaceBraces(String withBraces) {
+    String quoted = sql.table("");
+    return TABLE.matcher(withBraces).replaceAll(Matcher.quoteReplacement(quoted) + "$1");
   }
 
   /** The channel on which instances notify each other of appends. */

@@ -85,7 +85,7 @@ final class PostgresSpace {
    * which a crash doesn't reset.
    */
   static LogSize size(Connection connection, PostgresSchema schema) throws SQLException {
-    try (PreparedStatement select = connection.prepareStatement(schema.sql(SIZE));
+    try (PreparedStatement select = connection.prepareStatement(schema.qualify(SIZE));
         ResultSet result = select.executeQuery()) {
       result.next();
       long bytes = result.getLong(1);
@@ -106,7 +106,7 @@ final class PostgresSpace {
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, (int) VACUUM_TIME_MAX.toMillis());
     try (Statement statement = connection.createStatement()) {
-      statement.execute(schema.sql(hasHistory ? VACUUM + VACUUM_HISTORY : VACUUM));
+      statement.execute(schema.qualify(hasHistory ? VACUUM + VACUUM_HISTORY : VACUUM));
       for (SQLWarning warning = statement.getWarnings();
           warning != null;
           warning = warning.getNextWarning()) {

@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.server.Catalog.Found;
 import dev.rowan.dialects.server.Catalog.Table;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -109,11 +110,7 @@ final class Ownership {
     if (!own) {
       return 0;
     }
-    try (Statement statement = connection.createStatement();
-        ResultSet result =
-            statement.executeQuery(database.sql("SELECT schema_version FROM {store}"))) {
-      return result.next() ? result.getInt(1) : 0;
-    }
+    return Math.toIntExact(database.sql().number(connection, Rendered.SCHEMA_VERSION));
   }
 
   private Finding finding(int wanted) throws SQLException {
@@ -275,9 +272,8 @@ final class Ownership {
             ? "Start without --history-retention. To begin a new history, stop all instances,"
                 + " rename the other program's tables, drop Rowan's remaining ones of history,"
                 + " history_value, history_state and moment, and run: "
-                + database.sql(
-                    "UPDATE {store} SET schema_version = 1;"
-                        + " DELETE FROM {rowan_schema_history} WHERE version = '2'")
+                + "UPDATE %s SET schema_version = 1; DELETE FROM %s WHERE version = '2'"
+                    .formatted(database.sql().table(STORE), database.sql().table(Schema.RECORD))
             : "Give Rowan " + database.placeOfItsOwn() + ", and restore a snapshot there";
     return ("%s: %s. The store there uses such a name, but Rowan has changed nothing now. If you"
             + " altered a table of Rowan's, undo that. %s")
@@ -294,7 +290,7 @@ final class Ownership {
   }
 
   private boolean hasRow(String table, String condition) throws SQLException {
-    String query = "SELECT 1 FROM " + database.sql("{" + table + "}") + " WHERE " + condition;
+    String query = "SELECT 1 FROM " + database.sql().table(table) + " WHERE " + condition;
     try (Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(query + " LIMIT 1")) {
       return result.next();

@@ -2,6 +2,7 @@ package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.RevisionLog.ScanVisitor;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -14,8 +15,6 @@ import java.util.List;
  * small rows, or few large ones.
  */
 final class PagedScan {
-  /** Rows whose lengths are read at once. One query for whole rows takes no more. */
-  static final int PAGE_ROWS = 10_000;
 
   /** Bytes of keys and values of one query. A larger row has a query of its own. */
   private static final long QUERY_BYTES_MAX = 8L << 20;
@@ -27,7 +26,8 @@ final class PagedScan {
   /**
    * Both queries select rows after one id and up to another, in id order.
    *
-   * @param lengths selects the id, and the length of key and value, of the first {@link #PAGE_ROWS}
+   * @param lengths selects the id, and the length of key and value, of the first {@link
+   *     Rendered#LOAD_ROWS}
    * @param rows selects whole rows
    */
   PagedScan(PreparedStatement lengths, PreparedStatement rows, ScanVisitor visitor) {

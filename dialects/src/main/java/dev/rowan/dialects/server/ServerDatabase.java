@@ -5,10 +5,10 @@ import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.FlywayException;
@@ -57,11 +57,13 @@ public abstract class ServerDatabase {
     return errors;
   }
 
-  /**
-   * Translates a statement into the server's SQL. It has tables in braces, and in backquotes the
-   * columns whose names MySQL reserves: {@code SELECT `key` FROM {log}}.
-   */
-  public abstract String sql(String statement);
+  /** The server's SQL, for the place that {@link #findTables} found. */
+  public abstract Sql sql();
+
+  /** The same for tables that the connection's search path finds. */
+  protected Sql kineSql() {
+    return sql();
+  }
 
   /** Makes connections for long work. The caller closes them. */
   public abstract DataSource source();
@@ -259,7 +261,8 @@ public abstract class ServerDatabase {
   public final boolean isFilled() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      return Ownership.version(this, connection) > 0 && position(connection) > 1;
+      return Ownership.version(this, connection) > 0
+          && sql().number(connection, Rendered.NEWEST_POSITION) > 1;
     } catch (SQLException e) {
       if (isNothingThere(e)) {
         return false;
@@ -268,21 +271,15 @@ public abstract class ServerDatabase {
     }
   }
 
-  private long position(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery(sql("SELECT max(position) FROM {head}"))) {
-      result.next();
-      return result.getLong(1);
-    }
-  }
-
   /** Opens kine's table in this database for reading. */
   public final KineTable openKine() throws LogException {
-    return KineTable.ofServer(kineSource(), name, errors::translate, this::beginKine);
+    return KineTable.ofServer(kineSource(), kineSql(), name, errors::translate, this::beginKine);
   }
 
   /**
    * The revision of the newest put in kine's table; 0 if there is no such table, or nothing in it.
+   * Each kine puts a key of its own at its first start. Deletions don't count: leases go on
+   * expiring in a kine that nobody uses.
    *
    * @throws LogException.Unavailable also if this user may not read the table
    */
@@ -299,7 +296,9 @@ public abstract class ServerDatabase {
 
   private long kineRevision(Connection connection) throws SQLException, LogException {
     try {
-      return KineTable.newestPut(connection, this::beginKine);
+      connection.setAutoCommit(false);
+      beginKine(connection);
+      return kineSql().number(connection, Rendered.KINE_NEWEST_PUT);
     } catch (SQLException e) {
       if (errors.isNotPermitted(e)) {
         // The kine that wrote the table may have had another user.
@@ -311,6 +310,8 @@ public abstract class ServerDatabase {
             e);
       }
       throw e;
+    } finally {
+      KineTable.close(connection);
     }
   }
 

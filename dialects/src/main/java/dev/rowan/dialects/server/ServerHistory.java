@@ -1,36 +1,76 @@
 package dev.rowan.dialects.server;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.history.HistoryReads;
+import dev.rowan.dialects.history.HistoryWrites;
+import dev.rowan.dialects.history.LazyWrites;
 import dev.rowan.dialects.history.QueriedHistory;
+import java.util.Arrays;
+import java.util.List;
 
-/** The history in the log's database, which all instances share. */
+/** The history in the log's database, which all instances share. Any thread. */
 final class ServerHistory extends QueriedHistory {
-  private final ServerDatabase database;
+  private final LazyWrites writes;
   private final ServerConnections connections;
   private final ServerLog log;
 
-  ServerHistory(ServerDatabase database, ServerConnections connections, ServerLog log) {
-    this.database = database;
+  /** The newest end of the rows that the last step deleted from the history; 0 for none. */
+  private volatile long expiredEnd;
+
+  /** Prefixes of the keys whose rows this instance doesn't keep. */
+  private volatile List<ByteString> excluded = List.of();
+
+  ServerHistory(LazyWrites writes, ServerConnections connections, ServerLog log) {
+    super(writes);
+    this.writes = writes;
     this.connections = connections;
     this.log = log;
     connections.addForHistory();
   }
 
+  void exclude(List<ByteString> prefixes) {
+    excluded = prefixes;
+  }
+
   @Override
-  public int move(long[] ids, long[] ends) throws LogException {
-    return log.move(ids, ends);
+  public int move(long[] all, long[] ends) throws LogException {
+    HistoryWrites statements = writes.get();
+    HistoryWrites.Part part =
+        connections.call(
+            "measuring rows of", connection -> statements.part(connection, all, ends, excluded));
+    long[] ids = Arrays.copyOf(all, part.count());
+    try {
+      log.prune(ids, known -> statements.keep(known, ids, ends, part));
+    } catch (LogException.Full e) {
+      warnOfNoSpace(e);
+      log.prune(ids);
+    }
+    return part.count();
   }
 
   @Override
   public int expire(long throughEnd, int rowsMax) throws LogException {
-    return log.expire(throughEnd, rowsMax);
+    HistoryWrites statements = writes.get();
+    return connections.call(
+        "expiring rows of",
+        connection -> {
+          HistoryWrites.Step step =
+              statements.expireRows(connection, expiredEnd, throughEnd, rowsMax);
+          if (step.count() == 0 && expiredEnd > 0) {
+            // Rows with older ends may have come since the first step.
+            step = statements.expireRows(connection, 0, throughEnd, rowsMax);
+          }
+          expiredEnd = step.lastEnd();
+          if (step.count() == 0) {
+            step = statements.expireTimes(connection, throughEnd, rowsMax);
+          }
+          log.transact(connection, step.statements());
+          return step.count();
+        });
   }
 
   @Override
   protected <T> T read(Read<T> read) throws LogException {
-    return connections.slowCall(
-        "reading the history of",
-        connection -> read.of(new HistoryReads(connection, database::sql)));
+    return connections.slowCall("reading the history of", read::on);
   }
 }

@@ -3,21 +3,27 @@ package dev.rowan.dialects.server;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.history.HistoryReads;
+import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
+import dev.rowan.dialects.history.LazyWrites;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,19 +47,16 @@ public abstract class ServerLog implements RevisionLog {
   private final ServerDatabase database;
   private final ServerConnections connections;
   private final ServerReads reads;
-  private final HistoryWrites historyWrites;
+  private final LazyWrites historyWrites;
 
-  /** The newest end of the rows that the last step deleted from the history; 0 for none. */
-  private volatile long expiredEnd;
-
-  /** Prefixes of the keys whose rows this instance doesn't keep. */
-  private volatile List<ByteString> excluded = List.of();
+  /** Null until the history is first used. Guarded by this log. */
+  private @Nullable ServerHistory history;
 
   protected ServerLog(ServerDatabase database, ServerConnections connections, ServerReads reads) {
     this.database = database;
     this.connections = connections;
     this.reads = reads;
-    this.historyWrites = new HistoryWrites(database::sql);
+    this.historyWrites = new LazyWrites(database.sql());
   }
 
   @Override
@@ -197,14 +200,9 @@ public abstract class ServerLog implements RevisionLog {
     long upTo = position - BATCHES_REMEMBERED;
     // Without the lower bound, PostgreSQL would step over the heads that are deleted but not
     // vacuumed yet.
-    String sql = database.sql("DELETE FROM {head} WHERE position > ? AND position <= ?");
     try {
       connection.setAutoCommit(true);
-      try (PreparedStatement delete = connection.prepareStatement(sql)) {
-        delete.setLong(1, upTo - TRIM_EVERY);
-        delete.setLong(2, upTo);
-        delete.executeUpdate();
-      }
+      database.sql().update(connection, Rendered.DELETE_HEADS, upTo - TRIM_EVERY, upTo);
     } catch (SQLException e) {
       // The batch is appended. Pruning deletes the heads that are left.
       LOG.warn("forgetting old heads failed", e);
@@ -213,30 +211,20 @@ public abstract class ServerLog implements RevisionLog {
 
   @Override
   public final void prune(long[] ids) throws LogException {
-    prune(ids, known -> historyWrites.gap(known, ids));
+    prune(ids, known -> historyWrites.get().gap(known, ids));
   }
 
-  /** Does what {@link History#move} does. */
-  final int move(long[] all, long[] ends) throws LogException {
-    HistoryWrites.Part part =
-        connections.call(
-            "measuring rows of", connection -> historyWrites.part(connection, all, ends, excluded));
-    long[] ids = Arrays.copyOf(all, part.count());
-    try {
-      prune(ids, known -> historyWrites.keep(known, ids, ends, part));
-    } catch (LogException.Full e) {
-      HistoryWrites.warnOfNoSpace(e);
-      prune(ids);
-    }
-    return part.count();
+  /** Makes the statements for the history that run before a step of pruning. */
+  protected interface HistoryStatements {
+    /**
+     * Makes them.
+     *
+     * @param known null to let the statements select it
+     */
+    List<String> of(HistoryWrites.@Nullable Known known);
   }
 
-  /**
-   * @param toHistory makes the statements for the history, if there is one. It takes how far the
-   *     log is pruned
-   */
-  private void prune(long[] ids, Function<HistoryWrites.Log, List<String>> toHistory)
-      throws LogException {
+  final void prune(long[] ids, HistoryStatements toHistory) throws LogException {
     if (ids.length > PRUNE_ROWS_MAX) {
       throw new IllegalArgumentException(ids.length + " rows to prune at once");
     }
@@ -253,15 +241,8 @@ public abstract class ServerLog implements RevisionLog {
    *
    * @param before makes statements that run before, in the same transaction
    */
-  protected abstract void prune(
-      Connection connection, long[] ids, Function<HistoryWrites.Log, List<String>> before)
+  protected abstract void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException;
-
-  /** How far the log is pruned, as numbers. */
-  protected static HistoryWrites.Log known(ServerReads.Snapshot now) {
-    return new HistoryWrites.Log(
-        Long.toString(now.prunedRevision()), Long.toString(now.head().compactRevision()));
-  }
 
   /**
    * Runs statements in one transaction and one round trip. So no lock waits for the network, which
@@ -269,26 +250,6 @@ public abstract class ServerLog implements RevisionLog {
    */
   protected abstract void transact(Connection connection, List<String> statements)
       throws SQLException;
-
-  /** Does what {@link History#expire} does. */
-  final int expire(long throughEnd, int rowsMax) throws LogException {
-    return connections.call(
-        "expiring rows of",
-        connection -> {
-          HistoryWrites.Step step =
-              historyWrites.expireRows(connection, expiredEnd, throughEnd, rowsMax);
-          if (step.count() == 0 && expiredEnd > 0) {
-            // Rows with older ends may have come since the first step.
-            step = historyWrites.expireRows(connection, 0, throughEnd, rowsMax);
-          }
-          expiredEnd = step.lastEnd();
-          if (step.count() == 0) {
-            step = historyWrites.expireTimes(connection, throughEnd, rowsMax);
-          }
-          transact(connection, step.statements());
-          return step.count();
-        });
-  }
 
   /** Whether the store has the history's tables, as far as this instance knows. */
   protected final boolean hasHistory() {
@@ -303,26 +264,36 @@ public abstract class ServerLog implements RevisionLog {
   @Override
   public final History keepHistory(List<ByteString> without) throws LogException {
     connections.checkOpen();
-    excluded = without;
     database.addHistory();
     connections.call(
         "settling the history of",
         connection -> {
-          historyWrites.begin(connection, known(reads.head(connection)), without);
+          // Reading the head refuses a replica, and notes the new tables.
+          var _ = reads.head(connection);
+          Exclusions.begin(connection, database.sql(), without);
           return connection;
         });
-    return new ServerHistory(database, connections, this);
+    ServerHistory kept = ownHistory();
+    kept.exclude(without);
+    return kept;
+  }
+
+  private synchronized ServerHistory ownHistory() {
+    if (history == null) {
+      history = new ServerHistory(historyWrites, connections, this);
+    }
+    return history;
   }
 
   @Override
   public final @Nullable History history() {
-    return hasHistory() ? new ServerHistory(database, connections, this) : null;
+    return hasHistory() ? ownHistory() : null;
   }
 
   @Override
   public final List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
     ServerConnections.Call<List<@Nullable BareRow>> read =
-        connection -> new HistoryReads(connection, database::sql).bareLogRows(ids);
+        connection -> new LogReads(connection, database.sql()).bareRows(ids);
     List<@Nullable BareRow> found = connections.call("reading", read);
     if (!found.contains(null)) {
       return found;
@@ -337,8 +308,33 @@ public abstract class ServerLog implements RevisionLog {
     return connections.call("joining", connection -> announce(connection, self));
   }
 
-  protected abstract List<InstanceRow> announce(Connection connection, InstanceRow self)
-      throws SQLException, LogException;
+  /** Sends three statements in one round trip. Times are by the server's clock. */
+  protected List<InstanceRow> announce(Connection connection, InstanceRow self)
+      throws SQLException, LogException {
+    String all =
+        Stream.of(Rendered.ANNOUNCE, Rendered.FORGET_INSTANCES, Rendered.LIVE_INSTANCES)
+            .map(database.sql()::text)
+            .collect(Collectors.joining(";"));
+    String clientUrls = String.join("\n", self.clientUrls());
+    try (PreparedStatement announce = connection.prepareStatement(all)) {
+      announce.setLong(1, self.id());
+      announce.setLong(2, self.memberId());
+      announce.setString(3, self.name());
+      announce.setString(4, clientUrls);
+      announce.setString(5, clientUrls);
+      announce.setLong(6, self.id());
+      announce.execute();
+      List<InstanceRow> living = new ArrayList<>();
+      while (announce.getMoreResults() || announce.getUpdateCount() != -1) {
+        try (ResultSet result = announce.getResultSet()) {
+          while (result != null && result.next()) {
+            living.add(Columns.instance(result));
+          }
+        }
+      }
+      return living;
+    }
+  }
 
   @Override
   public final void leave(InstanceRow self) throws LogException {
@@ -351,11 +347,7 @@ public abstract class ServerLog implements RevisionLog {
   }
 
   protected void leave(Connection connection, long instanceId) throws SQLException, LogException {
-    try (PreparedStatement delete =
-        connection.prepareStatement(database.sql("DELETE FROM {instance} WHERE id = ?"))) {
-      delete.setLong(1, instanceId);
-      delete.executeUpdate();
-    }
+    database.sql().update(connection, Rendered.LEAVE, instanceId);
   }
 
   /** Does nothing: the server writes its pages and frees the space of deleted rows by itself. */

@@ -2,6 +2,8 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,13 +35,7 @@ final class SqliteDefragmentation {
   /** Free pages that a step returns. For each, SQLite moves a page from the end of the file. */
   private static final int STEP_PAGES = 256;
 
-  /** A larger value has pages of its own, which become free when it is deleted. */
-  private static final String SMALL = " AND (value IS NULL OR length(value) < 4096)";
-
-  /** Selects the last id of the next rows; 0 if there are none. */
-  private static final String NEXT_IDS =
-      "SELECT coalesce(max(id), 0)"
-          + " FROM (SELECT id FROM log WHERE id > ? AND id <= ? ORDER BY id LIMIT ?)";
+  private final Sql sql = Sql.sqlite();
 
   /** Rows up to this id are packed. */
   private long packedId = -1;
@@ -66,9 +62,9 @@ final class SqliteDefragmentation {
 
   private void pack(Connection connection, SqliteWriter writer) throws SQLException {
     if (lastId < 0) {
-      lastId = newestId(connection);
+      lastId = sql.number(connection, Rendered.NEWEST_ID);
     }
-    long through = number(connection, NEXT_IDS, packedId, lastId, STEP_ROWS);
+    long through = sql.number(connection, Rendered.LAST_OF_NEXT_IDS, packedId, lastId, STEP_ROWS);
     if (through == 0) {
       packed = true;
       return;
@@ -77,12 +73,7 @@ final class SqliteDefragmentation {
     if (!smallRows(connection, through, rows)) {
       through = rows.getLast().id();
     }
-    try (PreparedStatement delete =
-        connection.prepareStatement("DELETE FROM log WHERE id > ? AND id <= ?" + SMALL)) {
-      delete.setLong(1, packedId);
-      delete.setLong(2, through);
-      delete.executeUpdate();
-    }
+    sql.update(connection, Rendered.DELETE_SMALL_ROWS, packedId, through);
     writer.insertRows(rows);
     packedId = through;
   }
@@ -92,39 +83,18 @@ final class SqliteDefragmentation {
       throws SQLException {
     int bytes = 0;
     try (PreparedStatement select =
-        connection.prepareStatement(
-            SqliteReader.ROW + " FROM log WHERE id > ? AND id <= ?" + SMALL + " ORDER BY id")) {
-      select.setLong(1, packedId);
-      select.setLong(2, through);
-      try (ResultSet result = select.executeQuery()) {
-        while (result.next()) {
-          if (bytes >= STEP_BYTES) {
-            return false;
-          }
-          LogRow row = Columns.row(result);
-          rows.add(row);
-          bytes += row.key().size() + row.value().size();
+            sql.prepare(connection, Rendered.SMALL_ROWS, packedId, through);
+        ResultSet result = select.executeQuery()) {
+      while (result.next()) {
+        if (bytes >= STEP_BYTES) {
+          return false;
         }
+        LogRow row = Columns.row(result);
+        rows.add(row);
+        bytes += row.key().size() + row.value().size();
       }
     }
     return true;
-  }
-
-  private static long newestId(Connection connection) throws SQLException {
-    return number(connection, "SELECT coalesce(max(id), 0) FROM log");
-  }
-
-  private static long number(Connection connection, String query, long... parameters)
-      throws SQLException {
-    try (PreparedStatement select = connection.prepareStatement(query)) {
-      for (int i = 0; i < parameters.length; i++) {
-        select.setLong(i + 1, parameters[i]);
-      }
-      try (ResultSet result = select.executeQuery()) {
-        result.next();
-        return result.getLong(1);
-      }
-    }
   }
 
   /** Also ends if the number of free pages doesn't fall, because others free them as fast. */

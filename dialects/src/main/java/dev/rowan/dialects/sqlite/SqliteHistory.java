@@ -1,7 +1,6 @@
 package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.QueriedHistory;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -11,6 +10,7 @@ final class SqliteHistory extends QueriedHistory {
   private final SqliteWrites writes;
 
   SqliteHistory(SqliteReaders readers, SqliteWrites writes) {
+    super(SqliteHistoryWriter.WRITES);
     this.readers = readers;
     this.writes = writes;
   }
@@ -22,7 +22,7 @@ final class SqliteHistory extends QueriedHistory {
     try {
       writes.write("pruning ", open -> moved.set(open.move(ids, ends)));
     } catch (LogException.Full e) {
-      HistoryWrites.warnOfNoSpace(e);
+      warnOfNoSpace(e);
       writes.write("pruning ", open -> open.prune(ids));
     }
     return moved.get();
@@ -37,6 +37,6 @@ final class SqliteHistory extends QueriedHistory {
 
   @Override
   protected <T> T read(Read<T> read) throws LogException {
-    return readers.read(reader -> read.of(reader.history()));
+    return readers.read(reader -> read.on(reader.connection()));
   }
 }

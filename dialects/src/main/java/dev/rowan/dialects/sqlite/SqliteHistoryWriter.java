@@ -2,7 +2,11 @@ package dev.rowan.dialects.sqlite;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
+import dev.rowan.dialects.history.LazyWrites;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -15,11 +19,9 @@ import java.util.List;
  * history takes, because the store's size is without them. Not thread safe.
  */
 final class SqliteHistoryWriter {
-  private static final HistoryWrites.Log LOG =
-      new HistoryWrites.Log(
-          "(SELECT pruned_revision FROM head)", "(SELECT compact_revision FROM head)");
 
-  private static final HistoryWrites WRITES = new HistoryWrites(SqliteReader::sql);
+  /** The statements are the same for all files. */
+  static final LazyWrites WRITES = new LazyWrites(Sql.sqlite());
 
   /** Counts the pages of the history's tables and indexes, most of which it reads. */
   private static final String RECOUNT =
@@ -27,12 +29,6 @@ final class SqliteHistoryWriter {
           + " WHERE aggregate = 1"
           + " AND name IN (SELECT name FROM sqlite_schema"
           + " WHERE tbl_name IN ('history', 'history_value')))";
-
-  private static final String TIME =
-      "INSERT OR IGNORE INTO moment" + SqliteReader.sql(HistoryWrites.MOMENT);
-
-  private static final String UNKNOWN_TIME =
-      "INSERT INTO moment" + SqliteReader.sql(HistoryWrites.UNKNOWN_MOMENT);
 
   private final Connection connection;
   private final SqliteRowCopy rows;
@@ -60,12 +56,12 @@ final class SqliteHistoryWriter {
 
   /** Begins to keep rows. */
   void begin(List<ByteString> excluded) throws SQLException {
-    WRITES.begin(connection, LOG, excluded);
+    Exclusions.begin(connection, Sql.sqlite(), excluded);
   }
 
   /** Notes that rows are deleted from the log and not kept. */
   void gap(long[] ids) throws SQLException {
-    execute(WRITES.gap(LOG, ids));
+    execute(WRITES.get().gap(null, ids));
   }
 
   private void execute(List<String> all) throws SQLException {
@@ -85,8 +81,8 @@ final class SqliteHistoryWriter {
       lock(statement);
       long usedBefore = usedPages(statement);
       SqliteRowCopy.Copied copied = rows.copy(ids, ends);
-      execute(WRITES.settle(LOG, Arrays.copyOf(ids, copied.count()), copied.lostEnd()));
-      statement.executeUpdate("UPDATE history_state SET bytes = bytes + " + copied.bytes());
+      execute(WRITES.get().settle(null, Arrays.copyOf(ids, copied.count()), copied.lostEnd()));
+      statement.executeUpdate(WRITES.get().count(copied.bytes()));
       countPages(statement, usedBefore);
       return copied.count();
     }
@@ -94,14 +90,14 @@ final class SqliteHistoryWriter {
 
   /** Takes the write lock. After a read, SQLite can't wait for it. */
   private static void lock(Statement statement) throws SQLException {
-    statement.executeUpdate(WRITES.lock());
+    statement.executeUpdate(WRITES.get().count(0));
   }
 
   /** Deletes the oldest rows, or times. The pages of times aren't counted when they are stored. */
   int expire(long throughEnd, int rowsMax) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       lock(statement);
-      HistoryWrites.Step oldest = WRITES.expireRows(connection, 0, throughEnd, rowsMax);
+      HistoryWrites.Step oldest = WRITES.get().expireRows(connection, 0, throughEnd, rowsMax);
       if (oldest.count() > 0) {
         long usedBefore = usedPages(statement);
         execute(oldest.statements());
@@ -109,7 +105,7 @@ final class SqliteHistoryWriter {
         return oldest.count();
       }
     }
-    HistoryWrites.Step times = WRITES.expireTimes(connection, throughEnd, rowsMax);
+    HistoryWrites.Step times = WRITES.get().expireTimes(connection, throughEnd, rowsMax);
     execute(times.statements());
     return times.count();
   }
@@ -120,7 +116,8 @@ final class SqliteHistoryWriter {
       return;
     }
     boolean known = batch.timeMillis() != Batch.UNKNOWN_TIME;
-    try (PreparedStatement insert = connection.prepareStatement(known ? TIME : UNKNOWN_TIME)) {
+    try (PreparedStatement insert =
+        Sql.sqlite().prepare(connection, known ? Rendered.MOMENT : Rendered.UNKNOWN_MOMENT)) {
       insert.setLong(1, batch.rows().getFirst().revision());
       if (known) {
         insert.setLong(2, batch.timeMillis());

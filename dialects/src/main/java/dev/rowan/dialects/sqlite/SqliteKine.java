@@ -2,6 +2,8 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +32,7 @@ public final class SqliteKine {
         Statement statement = connection.createStatement();
         ResultSet tables =
             statement.executeQuery("SELECT 1 FROM sqlite_master WHERE name = 'kine'")) {
-      return tables.next() ? KineTable.newestPut(connection) : 0;
+      return tables.next() ? Sql.sqlite().number(connection, Rendered.KINE_NEWEST_PUT) : 0;
     } catch (IOException e) {
       throw new LogException.Unavailable("looking for kine's table in " + file + ": " + e, e);
     } catch (SQLException e) {
@@ -42,7 +44,7 @@ public final class SqliteKine {
    * @throws LogException if the file or its table is missing
    */
   public static KineTable open(Path file) throws LogException {
-    return KineTable.ofFile(source(file), file.toString(), SqliteKine::translate);
+    return KineTable.ofFile(source(file), Sql.sqlite(), file.toString(), SqliteKine::translate);
   }
 
   /**

@@ -6,11 +6,12 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.sql.Sql;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -174,7 +175,8 @@ public final class SqliteLog implements RevisionLog {
   @Override
   public List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
     checkOpen();
-    return historyReaders.read(reader -> reader.history().bareLogRows(ids));
+    return historyReaders.read(
+        reader -> new LogReads(reader.connection(), Sql.sqlite()).bareRows(ids));
   }
 
   @Override
@@ -327,20 +329,6 @@ public final class SqliteLog implements RevisionLog {
     boolean more = writes.step("defragmenting ", open -> open.defragment(step));
     defragmentation = more ? step : null;
     return more;
-  }
-
-  /** {@inheritDoc} The file's lock excludes other instances. */
-  @Override
-  public List<InstanceRow> announce(InstanceRow self) {
-    return List.of(self);
-  }
-
-  @Override
-  public void leave(InstanceRow self) {}
-
-  @Override
-  public long awaitAppend(Duration atMost) {
-    throw new IllegalStateException("nobody else appends to a file");
   }
 
   @Override

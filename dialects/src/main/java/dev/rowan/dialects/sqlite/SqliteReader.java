@@ -4,18 +4,18 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.Columns;
-import dev.rowan.dialects.Continuity;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.RevisionLog.LoadVisitor;
 import dev.rowan.dialects.RevisionLog.LogSize;
 import dev.rowan.dialects.RevisionLog.ScanVisitor;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.history.HistoryReads;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -23,9 +23,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +46,7 @@ final class SqliteReader implements AutoCloseable {
 
   static final long NOTE_POSITION = 0;
 
-  static final String ROW = "SELECT id, key, create_revision, version, lease, value";
+  private static final String ROW = "SELECT id, key, create_revision, version, lease, value";
 
   private static final Logger LOG = LoggerFactory.getLogger(SqliteReader.class);
 
@@ -57,7 +55,7 @@ final class SqliteReader implements AutoCloseable {
   private final Statement statement;
   private final PreparedStatement[] rowsById = new PreparedStatement[WIDTHS.length];
   private final PreparedStatement rowsBetween;
-  private final PreparedStatement metaAfter;
+  private final LogReads reads;
 
   SqliteReader(Connection connection, Interruption interruption) throws SQLException {
     this.connection = connection;
@@ -66,23 +64,13 @@ final class SqliteReader implements AutoCloseable {
     for (int i = 0; i < WIDTHS.length; i++) {
       rowsById[i] = connection.prepareStatement(in(ROW + " FROM log", WIDTHS[i]));
     }
-    rowsBetween =
-        connection.prepareStatement(ROW + " FROM log WHERE id > ? AND id <= ? ORDER BY id");
-    metaAfter = connection.prepareStatement("SELECT bucket, id, blob FROM meta WHERE position > ?");
+    rowsBetween = Sql.sqlite().prepare(connection, Rendered.ROWS_BETWEEN);
+    reads = new LogReads(connection, Sql.sqlite());
   }
 
-  /** Translates a statement that is written for every database. */
-  static String sql(String statement) {
-    return statement
-        .replace("{", "")
-        .replace("}", "")
-        .replace("GREATEST(", "max(")
-        .replace(HistoryReads.CONTAINS, "instr(`key`, ?) > 0");
-  }
-
-  /** Reads the history on this connection. */
-  HistoryReads history() {
-    return new HistoryReads(connection, SqliteReader::sql);
+  /** The connection, for reads that all databases share. */
+  Connection connection() {
+    return connection;
   }
 
   static String in(String sql, int width) {
@@ -144,31 +132,12 @@ final class SqliteReader implements AutoCloseable {
     connection.setAutoCommit(false);
     try {
       Head head;
-      Continuity continuity;
+      long prunedRevision;
       try (ResultSet result = statement.executeQuery("SELECT * FROM head")) {
         head = head(result);
-        continuity = new Continuity(Math.max(1, result.getLong("pruned_revision")));
+        prunedRevision = result.getLong("pruned_revision");
       }
-      try (ResultSet result =
-          statement.executeQuery(
-              "SELECT bucket, id, blob FROM meta WHERE blob IS NOT NULL AND position > "
-                  + NOTE_POSITION)) {
-        while (result.next()) {
-          visitor.meta(Columns.meta(result));
-        }
-      }
-      try (ResultSet result =
-          statement.executeQuery(
-              "SELECT id, key, create_revision, version, lease FROM log ORDER BY id")) {
-        while (result.next()) {
-          interruption.check();
-          long id = result.getLong(1);
-          continuity.next(id);
-          visitor.row(
-              id, result.getBytes(2), result.getLong(3), result.getLong(4), result.getLong(5));
-        }
-      }
-      continuity.end(head.revision());
+      reads.load(head, prunedRevision, visitor, interruption::check);
       return head;
     } finally {
       connection.setAutoCommit(true);
@@ -191,15 +160,7 @@ final class SqliteReader implements AutoCloseable {
                 result.getLong("pruned_revision"),
                 result.getLong("forgotten_position"));
       }
-      rowsBetween.setLong(1, RowId.last(known.revision()));
-      rowsBetween.setLong(2, RowId.last(head.revision()));
-      try (ResultSet result = rowsBetween.executeQuery()) {
-        boolean taken = true;
-        while (taken && result.next()) {
-          taken = page.add(Columns.row(result));
-        }
-      }
-      return page.end(page.full() ? List.of() : metaAfter(known.position()));
+      return reads.changes(known, page);
     } finally {
       connection.setAutoCommit(true);
     }
@@ -217,16 +178,8 @@ final class SqliteReader implements AutoCloseable {
       if (!visitor.head(head)) {
         return;
       }
-      try (ResultSet result =
-          statement.executeQuery(
-              "SELECT bucket, id, blob FROM meta WHERE blob IS NOT NULL AND position > "
-                  + NOTE_POSITION
-                  + " ORDER BY bucket, id")) {
-        while (result.next()) {
-          interruption.check();
-          visitor.meta(Columns.meta(result));
-        }
-      }
+      interruption.check();
+      reads.liveMeta(visitor::meta);
       long last = Math.min(throughId, RowId.last(head.revision()));
       long read = rows(-1, last, step, visitor);
       while (read < last) {
@@ -260,17 +213,6 @@ final class SqliteReader implements AutoCloseable {
       }
     }
     return throughId;
-  }
-
-  private List<MetaRow> metaAfter(long position) throws SQLException {
-    List<MetaRow> changed = new ArrayList<>();
-    metaAfter.setLong(1, position);
-    try (ResultSet result = metaAfter.executeQuery()) {
-      while (result.next()) {
-        changed.add(Columns.meta(result));
-      }
-    }
-    return changed;
   }
 
   ByteString note() throws SQLException {

@@ -13,6 +13,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -147,11 +148,11 @@ final class PostgresLogTest extends ServerLogContract {
   void turnTellsOfMoreThanOneStatementFinds() throws Exception {
     try (RevisionLog other = open()) {
       Head before = batches.head();
-      for (int i = 0; i <= PostgresReads.VALUE_ROWS; i++) {
+      for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {
         other.append(batches.next(batches.put("a", "" + i)));
       }
       Changes changes = Objects.requireNonNull(log.takeTurn(before, 1_000));
-      assertThat(changes.rows()).hasSize(PostgresReads.VALUE_ROWS + 1);
+      assertThat(changes.rows()).hasSize(Rendered.VALUE_ROWS + 1);
       log.append(batches.next(batches.put("b", "1")));
       assertThat(other.head()).isEqualTo(batches.head());
     }

@@ -34,6 +34,7 @@ public final class Logging {
           "io.netty",
           "org.apache.ratis",
           "org.flywaydb",
+          "org.jooq",
           "org.mariadb",
           "org.postgresql");
 

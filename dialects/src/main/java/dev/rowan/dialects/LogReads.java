@@ -1,0 +1,125 @@
+package dev.rowan.dialects;
+
+import dev.rowan.dialects.RevisionLog.Changes;
+import dev.rowan.dialects.RevisionLog.LoadVisitor;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads of the log that are the same in every database. The caller provides the snapshot. Not
+ * thread safe.
+ *
+ * <p>Long results are read in pages by id, which within a snapshot gives the same rows as a cursor.
+ * A cursor would need a named statement, which a pooler in transaction mode doesn't know, and
+ * MySQL's driver would read the whole result into memory.
+ */
+public record LogReads(Connection connection, Sql sql) {
+  /** Runs before each row, and may end the read. */
+  public interface Check {
+    void run() throws LogException;
+  }
+
+  /** Takes a row, or returns false and ends the read. */
+  private interface RowReader {
+    boolean take(ResultSet row) throws SQLException, LogException;
+  }
+
+  /** Passes what {@link RevisionLog#load} reads to a visitor. */
+  public void load(Head head, long prunedRevision, LoadVisitor visitor, Check check)
+      throws SQLException, LogException {
+    liveMeta(visitor::meta);
+    Continuity continuity = new Continuity(Math.max(1, prunedRevision));
+    pages(
+        Rendered.KEYS_AFTER,
+        Rendered.LOAD_ROWS,
+        -1,
+        row -> {
+          check.run();
+          long id = row.getLong(1);
+          continuity.next(id);
+          visitor.row(id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5));
+          return true;
+        });
+    continuity.end(head.revision());
+  }
+
+  /** Fills a page with the changes after a head. */
+  public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
+    pages(
+        Rendered.ROWS_AFTER,
+        Rendered.VALUE_ROWS,
+        RowId.last(known.revision()),
+        row -> page.add(Columns.row(row)));
+    List<MetaRow> changed = new ArrayList<>();
+    if (!page.full()) {
+      meta(changed::add, Rendered.META_AFTER, known.position());
+    }
+    return page.end(changed);
+  }
+
+  /** Reads the meta rows that aren't removed, in the order of a scan. */
+  public void liveMeta(Consumer<MetaRow> rows) throws SQLException {
+    meta(rows, Rendered.LIVE_META);
+  }
+
+  /** Reads what {@link RevisionLog#bareRows} returns. */
+  public List<@Nullable BareRow> bareRows(long[] ids) throws SQLException {
+    Map<Long, BareRow> rows = new HashMap<>();
+    if (ids.length > 0) {
+      String list = LongStream.of(ids).mapToObj(Long::toString).collect(Collectors.joining(","));
+      String query = sql.text(Rendered.BARE_ROWS);
+      int parameter = query.lastIndexOf('?');
+      try (Statement select = connection.createStatement();
+          ResultSet result =
+              select.executeQuery(
+                  query.substring(0, parameter) + list + query.substring(parameter + 1))) {
+        while (result.next()) {
+          rows.put(result.getLong(1), Columns.bareRow(result));
+        }
+      }
+    }
+    List<@Nullable BareRow> found = new ArrayList<>();
+    LongStream.of(ids).forEach(id -> found.add(rows.get(id)));
+    return found;
+  }
+
+  private void meta(Consumer<MetaRow> rows, Rendered query, long... values) throws SQLException {
+    try (PreparedStatement select = sql.prepare(connection, query, values);
+        ResultSet result = select.executeQuery()) {
+      while (result.next()) {
+        rows.accept(Columns.meta(result));
+      }
+    }
+  }
+
+  /** Repeats a query for {@code pageRows} rows after an id until there are no more. */
+  private void pages(Rendered query, int pageRows, long after, RowReader reader)
+      throws SQLException, LogException {
+    try (PreparedStatement select = sql.prepare(connection, query)) {
+      long last = after;
+      for (int taken = pageRows; taken == pageRows; ) {
+        taken = 0;
+        select.setLong(1, last);
+        try (ResultSet result = select.executeQuery()) {
+          while (result.next() && reader.take(result)) {
+            taken++;
+            last = result.getLong(1);
+          }
+        }
+      }
+    }
+  }
+}

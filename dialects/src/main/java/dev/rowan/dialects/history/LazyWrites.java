@@ -1,0 +1,21 @@
+package dev.rowan.dialects.history;
+
+import dev.rowan.dialects.sql.Sql;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a log's {@link HistoryWrites} on first use, because that loads jOOQ. Any thread. */
+public final class LazyWrites {
+  private final Sql sql;
+  private @Nullable HistoryWrites writes;
+
+  public LazyWrites(Sql sql) {
+    this.sql = sql;
+  }
+
+  public synchronized HistoryWrites get() {
+    if (writes == null) {
+      writes = new HistoryWrites(sql);
+    }
+    return writes;
+  }
+}

@@ -1,0 +1,129 @@
+package dev.rowan.dialects.sql;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The SQL of one database. It has the {@link Rendered} statements, and loads no class of jOOQ. Any
+ * thread.
+ */
+public final class Sql {
+  /** Stands for PostgreSQL's schema in rendered statements. */
+  static final String ANY_SCHEMA = "$schema";
+
+  private final Dialect dialect;
+  private final @Nullable String schema;
+  private final Map<Rendered, String> statements = new EnumMap<>(Rendered.class);
+
+  /** MariaDB takes the same statements as MySQL. */
+  public enum Dialect {
+    SQLITE,
+    POSTGRES,
+    MYSQL;
+
+    /** The file of its rendered statements, next to this class. */
+    String file() {
+      return name().toLowerCase(Locale.ROOT) + ".sql";
+    }
+  }
+
+  private static final class OfSqlite {
+    static final Sql SQL = new Sql(Dialect.SQLITE, null);
+  }
+
+  private Sql(Dialect dialect, @Nullable String schema) {
+    this.dialect = dialect;
+    this.schema = schema;
+    List<String> lines = read(dialect.file());
+    // Each statement follows a comment with its name.
+    for (int i = 0; i < lines.size(); i += 2) {
+      String text = lines.get(i + 1).replace('"' + ANY_SCHEMA + "\".", table(""));
+      statements.put(Rendered.valueOf(lines.get(i).substring("-- ".length())), text);
+    }
+  }
+
+  public static Sql sqlite() {
+    return OfSqlite.SQL;
+  }
+
+  public static Sql mysql() {
+    return new Sql(Dialect.MYSQL, null);
+  }
+
+  /**
+   * PostgreSQL's statements.
+   *
+   * @param schema of Rowan's tables; null for the connection's search path
+   */
+  public static Sql postgres(@Nullable String schema) {
+    return new Sql(Dialect.POSTGRES, schema);
+  }
+
+  private static List<String> read(String file) {
+    try (InputStream in = Objects.requireNonNull(Sql.class.getResourceAsStream(file), file)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  Dialect dialect() {
+    return dialect;
+  }
+
+  @Nullable String schema() {
+    return schema;
+  }
+
+  /** A table's name as statements have it. */
+  public String table(String name) {
+    return schema == null ? name : '"' + schema.replace("\"", "\"\"") + "\"." + name;
+  }
+
+  public String text(Rendered statement) {
+    return Objects.requireNonNull(statements.get(statement), statement.name());
+  }
+
+  /** Prepares a statement, and binds its first parameters. */
+  public PreparedStatement prepare(Connection connection, Rendered statement, long... values)
+      throws SQLException {
+    PreparedStatement prepared = connection.prepareStatement(text(statement));
+    try {
+      for (int i = 0; i < values.length; i++) {
+        prepared.setLong(i + 1, values[i]);
+      }
+      return prepared;
+    } catch (SQLException e) {
+      prepared.close();
+      throw e;
+    }
+  }
+
+  /** Runs a query for one number; 0 if there is none. */
+  public long number(Connection connection, Rendered query, long... values) throws SQLException {
+    try (PreparedStatement select = prepare(connection, query, values);
+        ResultSet result = select.executeQuery()) {
+      return result.next() ? result.getLong(1) : 0;
+    }
+  }
+
+  /** Runs a statement that writes. */
+  public void update(Connection connection, Rendered statement, long... values)
+      throws SQLException {
+    try (PreparedStatement update = prepare(connection, statement, values)) {
+      update.executeUpdate();
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package dev.rowan.dialects.sql;
+
+import static dev.rowan.migrations.Tables.HEAD;
+import static dev.rowan.migrations.Tables.HISTORY_STATE;
+import static dev.rowan.migrations.Tables.INSTANCE;
+import static dev.rowan.migrations.Tables.LOG;
+import static dev.rowan.migrations.Tables.META;
+import static dev.rowan.migrations.Tables.MOMENT;
+import static dev.rowan.migrations.Tables.STORE;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.localDateTimeSub;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.val;
+
+import dev.rowan.dialects.RevisionLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.util.EnumSet;
+import java.util.Set;
+import org.jooq.Condition;
+import org.jooq.DatePart;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Query;
+import org.jooq.Record2;
+import org.jooq.SQLDialect;
+import org.jooq.Select;
+import org.jooq.SelectJoinStep;
+import org.jooq.Table;
+import org.jooq.impl.DSL;
+
+/** Builds the {@link Rendered} statements with jOOQ. The build runs it; a server never does. */
+public final class StatementRenderer {
+  /** A larger value has pages of its own in SQLite, which become free when it is deleted. */
+  private static final int SMALL_BYTES = 4096;
+
+  private static final Set<Rendered> OF_SERVERS =
+      EnumSet.range(Rendered.NEWEST_POSITION, Rendered.LEAVE);
+  private static final Set<Rendered> OF_SQLITE =
+      EnumSet.range(Rendered.NEWEST_ID, Rendered.DELETE_SMALL_ROWS);
+
+  private final Sql.Dialect dialect;
+  private final Queries queries;
+
+  private StatementRenderer(Sql.Dialect dialect) {
+    this.dialect = dialect;
+    queries = new Queries(dialect, dialect == Sql.Dialect.POSTGRES ? Sql.ANY_SCHEMA : null);
+  }
+
+  /** Writes a file for each dialect. Takes the folder of the compiled classes. */
+  public static void main(String[] args) throws IOException {
+    Path folder = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
+    for (Sql.Dialect dialect : Sql.Dialect.values()) {
+      Files.writeString(folder.resolve(dialect.file()), new StatementRenderer(dialect).all());
+    }
+  }
+
+  private String all() {
+    var text = new StringBuilder();
+    for (Rendered statement : Rendered.values()) {
+      if (!(dialect == Sql.Dialect.SQLITE ? OF_SERVERS : OF_SQLITE).contains(statement)) {
+        text.append("-- ").append(statement).append('\n');
+        text.append(render(statement)).append('\n');
+      }
+    }
+    return text.toString();
+  }
+
+  private String render(Rendered statement) {
+    if (statement == Rendered.ANNOUNCE && dialect == Sql.Dialect.MYSQL) {
+      // For MySQL, jOOQ gives the new row an alias, which MariaDB and MySQL before 8.0.19 reject.
+      return DSL.using(SQLDialect.MARIADB).render(query(statement));
+    }
+    return queries.text(query(statement));
+  }
+
+  private Query query(Rendered statement) {
+    return switch (statement) {
+      case LIVE_META ->
+          meta()
+              // A member's note has position 0, and belongs to its file.
+              .where(META.BLOB.isNotNull(), META.POSITION.gt(inline(0L)))
+              .orderBy(
+                  dialect == Sql.Dialect.POSTGRES ? META.BUCKET.collate("C") : META.BUCKET,
+                  META.ID);
+      case META_AFTER -> meta().where(META.POSITION.gt(number()));
+      case KEYS_AFTER ->
+          select(LOG.ID, LOG.KEY, LOG.CREATE_REVISION, LOG.VERSION, LOG.LEASE)
+              .from(LOG)
+              .where(LOG.ID.gt(number()))
+              .orderBy(LOG.ID)
+              .limit(inline(Rendered.LOAD_ROWS));
+      case ROWS_AFTER ->
+          rows(LOG.VALUE)
+              .where(LOG.ID.gt(number()))
+              .orderBy(LOG.ID)
+              .limit(inline(Rendered.VALUE_ROWS));
+      case ROWS_BETWEEN -> rows(LOG.VALUE).where(between(LOG.ID)).orderBy(LOG.ID);
+      case LENGTHS_BETWEEN ->
+          select(LOG.ID, Queries.bytes(LOG.KEY).plus(Queries.bytesOrZero(LOG.VALUE)))
+              .from(LOG)
+              .where(between(LOG.ID))
+              .orderBy(LOG.ID)
+              .limit(inline(Rendered.LOAD_ROWS));
+      case BARE_ROWS -> rows(Queries.bytesOrZero(LOG.VALUE)).where(LOG.ID.in(number()));
+
+      case NEWEST_POSITION -> select(max(HEAD.POSITION)).from(HEAD);
+      case DELETE_HEADS -> deleteFrom(HEAD).where(between(HEAD.POSITION));
+      case SCHEMA_VERSION -> select(STORE.SCHEMA_VERSION).from(STORE);
+      case ANNOUNCE ->
+          insertInto(
+                  INSTANCE,
+                  INSTANCE.ID,
+                  INSTANCE.MEMBER_ID,
+                  INSTANCE.NAME,
+                  INSTANCE.CLIENT_URLS,
+                  INSTANCE.JOINED,
+                  INSTANCE.SEEN)
+              .values(number(), number(), val(""), val(""), now(), now())
+              .onConflict(INSTANCE.ID)
+              .doUpdate()
+              .set(INSTANCE.SEEN, now())
+              .set(INSTANCE.CLIENT_URLS, val(""));
+      case FORGET_INSTANCES ->
+          deleteFrom(INSTANCE).where(INSTANCE.SEEN.lt(ago(Duration.ofDays(1))));
+      case LIVE_INSTANCES ->
+          select(INSTANCE.ID, INSTANCE.MEMBER_ID, INSTANCE.NAME, INSTANCE.CLIENT_URLS)
+              .from(INSTANCE)
+              .where(INSTANCE.ID.eq(number()).or(INSTANCE.SEEN.gt(ago(RevisionLog.INSTANCE_LIVES))))
+              .orderBy(INSTANCE.JOINED, INSTANCE.ID);
+      case LEAVE -> deleteFrom(INSTANCE).where(INSTANCE.ID.eq(number()));
+
+      case NEWEST_ID -> select(max(LOG.ID)).from(LOG);
+      case LAST_OF_NEXT_IDS -> {
+        Table<?> next =
+            select(LOG.ID)
+                .from(LOG)
+                .where(between(LOG.ID))
+                .orderBy(LOG.ID)
+                .limit(number())
+                .asTable("ids");
+        yield select(max(next.field(LOG.ID))).from(next);
+      }
+      case SMALL_ROWS -> rows(LOG.VALUE).where(small()).orderBy(LOG.ID);
+      case DELETE_SMALL_ROWS -> deleteFrom(LOG).where(small());
+
+      case MOMENT ->
+          moment(
+              select(number(), greatest(number(), coalesce(max(MOMENT.TIME_MS), inline(0L))))
+                  .from(MOMENT));
+      case UNKNOWN_MOMENT -> {
+        Table<?> newest =
+            select(MOMENT.TIME_MS)
+                .from(MOMENT)
+                .orderBy(MOMENT.REVISION.desc())
+                .limit(inline(1))
+                .asTable("newest");
+        yield moment(
+            select(number(), inline(0L))
+                .from(newest)
+                .where(newest.field(MOMENT.TIME_MS).gt(inline(0L))));
+      }
+      case SETTLE_HISTORY ->
+          Queries.settleHistory(queries.prunedRevision(), Queries.ofHead(HEAD.COMPACT_REVISION), 0);
+      case EXCLUDED -> select(HISTORY_STATE.EXCLUDED).from(HISTORY_STATE);
+      case EXCLUDE -> update(HISTORY_STATE).set(HISTORY_STATE.EXCLUDED, val(""));
+      case RESTART_HISTORY ->
+          update(HISTORY_STATE)
+              .set(
+                  HISTORY_STATE.COMPLETE_FROM,
+                  greatest(HISTORY_STATE.COMPLETE_FROM, Queries.ofHead(HEAD.COMPACT_REVISION)));
+
+      case KINE_NEWEST_PUT -> KineQueries.newestPut();
+    };
+  }
+
+  /** A parameter. */
+  private static Param<Long> number() {
+    return val(1L);
+  }
+
+  private static Condition between(Field<Long> column) {
+    return column.gt(number()).and(column.le(number()));
+  }
+
+  private static Condition small() {
+    return between(LOG.ID).and(Queries.bytesOrZero(LOG.VALUE).lt(inline(SMALL_BYTES)));
+  }
+
+  private static SelectJoinStep<?> meta() {
+    return select(META.BUCKET, META.ID, META.BLOB).from(META);
+  }
+
+  private static SelectJoinStep<?> rows(Field<?> value) {
+    return select(LOG.ID, LOG.KEY, LOG.CREATE_REVISION, LOG.VERSION, LOG.LEASE, value).from(LOG);
+  }
+
+  private static Query moment(Select<Record2<Long, Long>> row) {
+    return insertInto(MOMENT, MOMENT.REVISION, MOMENT.TIME_MS).select(row).onDuplicateKeyIgnore();
+  }
+
+  /** The database's clock. MySQL's columns have no time zone. */
+  private Field<LocalDateTime> now() {
+    return field(dialect == Sql.Dialect.MYSQL ? "utc_timestamp(6)" : "now()", LocalDateTime.class);
+  }
+
+  private Field<LocalDateTime> ago(Duration time) {
+    return localDateTimeSub(now(), inline(time.toSeconds()), DatePart.SECOND);
+  }
+}
