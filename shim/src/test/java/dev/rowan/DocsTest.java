@@ -29,7 +29,7 @@ class DocsTest {
       Pattern.compile("([A-Z][A-Za-z0-9]*[a-z][A-Za-z0-9]*)(?:\\.([A-Za-z]\\w*))?");
 
   private static final Pattern THREAD =
-      Pattern.compile("(?:\\.name|named|setPoolName)\\(\"(rowan-[a-z]+)\"\\)");
+      Pattern.compile("(?:\\.name|named|setPoolName)\\(\"(rowan-[a-z]+)\"[,)]");
   private static final Pattern VALUE = Pattern.compile("([0-9,]+)(?: (ms|s|KiB|MiB))?");
   private static final Pattern BUILD = Pattern.compile("<version>([^<]+)</version>");
 

@@ -45,7 +45,7 @@ public final class ChangesPage {
     this.continuity = new Continuity(known.revision());
   }
 
-  /** Refuses a head that can't follow the known one. */
+  /** Rejects a head that can't follow the known one. */
   public static void checkOrder(Head known, Head head) throws LogException.Corrupt {
     if (head.clusterId() != known.clusterId()) {
       throw new LogException.Corrupt(
@@ -72,13 +72,13 @@ public final class ChangesPage {
   }
 
   /**
-   * Refuses a head that can't follow the known one. It also notices a log that went backwards and
+   * Rejects a head that can't follow the known one. It also notices a log that went backwards and
    * was then written on, so that other revisions have the known numbers.
    *
    * @param tokenThere the token that the log has at the known position; null if it has none
    * @throws LogException.Pruned if the log has forgotten the known position
    */
-  public static void checkHistory(Head known, Head head, @Nullable Long tokenThere)
+  public static void checkContinues(Head known, Head head, @Nullable Long tokenThere)
       throws LogException {
     checkOrder(known, head);
     if (tokenThere == null) {
@@ -109,7 +109,7 @@ public final class ChangesPage {
     return true;
   }
 
-  /** Whether a row was refused. */
+  /** Whether a row was rejected. */
   public boolean full() {
     return full;
   }

@@ -4,7 +4,7 @@ package dev.rowan.dialects;
  * Checks that rows come in id order and that no revision is missing. Not thread safe.
  *
  * <p>Example: after {@code new Continuity(7)}, ids of the revisions 3, 5, 8, 8, 9 are accepted,
- * because pruning may have left gaps up to 7. The revisions 3, 9 are refused.
+ * because pruning may have left gaps up to 7. The revisions 3, 9 are rejected.
  */
 public final class Continuity {
   private final long completeAfter;

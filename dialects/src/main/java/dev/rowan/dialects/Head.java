@@ -31,7 +31,7 @@ public record Head(long position, long revision, long compactRevision, long toke
         clusterId);
   }
 
-  /** Refuses a log that has batches already: only a fresh log can be filled. */
+  /** Rejects a log that has batches already: only a fresh log can be filled. */
   public void checkFresh() throws LogException.Conflict {
     if (!isFresh()) {
       throw new LogException.Conflict(

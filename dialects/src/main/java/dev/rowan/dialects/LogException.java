@@ -23,7 +23,7 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The database cannot be reached, or refuses for the moment. Nothing was appended. Try again
+   * The database cannot be reached, or rejects for the moment. Nothing was appended. Try again
    * later.
    */
   public static final class Unavailable extends LogException {
@@ -47,13 +47,13 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The database can't store something in the batch, and would refuse it again. Nothing was
+   * The database can't store something in the batch, and would reject it again. Nothing was
    * appended.
    */
-  public static final class Refused extends LogException {
+  public static final class Rejected extends LogException {
     private static final long serialVersionUID = 1;
 
-    public Refused(String message, Throwable cause) {
+    public Rejected(String message, Throwable cause) {
       super(message, cause);
     }
   }

@@ -8,8 +8,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes an outage that ends by itself, such as a failover, from a refusal that lasts until
- * somebody changes something.
+ * Distinguishes an outage that ends by itself, such as a failover, from a rejection that lasts
+ * until somebody changes something.
  */
 public final class Outages {
   /**
@@ -41,7 +41,7 @@ public final class Outages {
     boolean passing = false;
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof SSLException) {
-        // A refused certificate stays refused. A connection that broke during the handshake may
+        // A rejected certificate stays rejected. A connection that broke during the handshake may
         // work again.
         return brokeOff(cause.getCause());
       }

@@ -1,6 +1,7 @@
 package dev.rowan.dialects;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.dialects.sql.Rendered;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -84,7 +85,7 @@ public interface RevisionLog extends AutoCloseable {
    * @throws LogException.Unavailable if the database cannot be reached; nothing was appended
    * @throws LogException.UnknownOutcome if the batch may have been appended
    * @throws LogException.Full if the database has no space left; nothing was appended
-   * @throws LogException.Refused if the database can't store something in the batch
+   * @throws LogException.Rejected if the database can't store something in the batch
    * @throws LogException.Pruned if the expected head is older than {@link #BATCHES_REMEMBERED}
    *     batches. This call appended nothing, and the outcome of an earlier attempt is lost
    */
@@ -178,7 +179,7 @@ public interface RevisionLog extends AutoCloseable {
   void prune(long[] ids) throws LogException;
 
   /**
-   * Makes the log able to keep what is pruned, if it isn't yet. Older versions of Rowan then refuse
+   * Makes the log able to keep what is pruned, if it isn't yet. Older versions of Rowan then reject
    * the store. Called before the log is loaded, at each start with the option.
    *
    * <p>From then on {@link History#move} takes the place of {@link #prune}. What {@code prune}
@@ -230,7 +231,7 @@ public interface RevisionLog extends AutoCloseable {
   /**
    * Time after its last announcement at which an instance counts as gone, by the database's clock.
    */
-  Duration INSTANCE_LIVES = Duration.ofSeconds(10);
+  Duration INSTANCE_LIVES = Rendered.INSTANCE_LIVES;
 
   /**
    * Announces this instance to the others over a shared log.

@@ -12,7 +12,7 @@ public final class RowId {
   /** Bits of an id that hold the sub: 4,194,304 rows in one revision. */
   public static final int SUB_BITS = 22;
 
-  /** Greatest sub. A transaction that changes more keys is refused. */
+  /** Greatest sub. A transaction that changes more keys is rejected. */
   public static final int SUB_MAX = (1 << SUB_BITS) - 1;
 
   /** Greatest revision, 2.2e12. That is enough for 69 years of 1,000 writes a second. */

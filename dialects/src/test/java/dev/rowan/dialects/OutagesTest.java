@@ -27,10 +27,10 @@ final class OutagesTest {
     }
     Endpoint endpoint = Endpoint.parse(scheme + "://a:b@127.0.0.1:" + port + "/c", Path.of("."));
 
-    LogException refused =
+    LogException rejected =
         catchThrowableOfType(LogException.class, () -> endpoint.open(false).close());
 
-    assertThat(Outages.mayPass(refused)).as("%s", refused).isTrue();
+    assertThat(Outages.mayPass(rejected)).as("%s", rejected).isTrue();
   }
 
   @ParameterizedTest
@@ -56,16 +56,16 @@ final class OutagesTest {
 
   @Test
   void certificatesDontChangeByThemselves() {
-    var refused = new SSLHandshakeException("", new CertificateException());
+    var rejected = new SSLHandshakeException("", new CertificateException());
     var broken = new SSLHandshakeException("", new EOFException());
 
-    assertThat(mayPass(new SQLException("", "08006", refused))).isFalse();
+    assertThat(mayPass(new SQLException("", "08006", rejected))).isFalse();
     assertThat(mayPass(new SQLException("", "08006", broken))).isTrue();
   }
 
   /** PgBouncer has one code for all its errors. */
   @Test
-  void optionThatAPoolerRefusesStaysRefused() {
+  void optionThatAPoolerRejectsStaysRejected() {
     String message = "FATAL: unsupported startup parameter: options";
 
     assertThat(mayPass(new SQLException(message, "08P01"))).isFalse();

@@ -148,7 +148,7 @@ public abstract class RevisionLogContract extends HistorySearchContract {
   }
 
   @Test
-  void batchForAnotherHeadIsRefusedEntirely() throws LogException {
+  void batchForAnotherHeadIsRejectedEntirely() throws LogException {
     Batches other = new Batches(log.head());
     log.append(batches.next(batches.put("a", "1")));
     Batch late =
@@ -346,7 +346,7 @@ public abstract class RevisionLogContract extends HistorySearchContract {
   }
 
   @Test
-  void closedLogRefusesEveryCall() {
+  void closedLogRejectsEveryCall() {
     log.close();
 
     assertThatThrownBy(log::head).isInstanceOf(IllegalStateException.class);

@@ -120,7 +120,7 @@ public abstract class ScanContract {
 
   /** CFG-4: a server that stops doesn't wait for hashes and snapshots. */
   @Test
-  void interruptionEndsAScanAndRefusesLaterOnes() throws LogException {
+  void interruptionEndsAScanAndRejectsLaterOnes() throws LogException {
     LogRow row = batches.put("a", "1");
     log.append(batches.next(row, batches.put("b", "1")));
     RevisionLog.ScanVisitor interrupting =

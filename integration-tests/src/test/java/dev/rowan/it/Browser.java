@@ -141,7 +141,7 @@ public final class Browser implements AutoCloseable {
     wanted.addProperty("value", selector);
     await()
         .atMost(WAIT_MAX)
-        .ignoreExceptionsInstanceOf(RefusedException.class)
+        .ignoreExceptionsInstanceOf(RejectedException.class)
         .until(() -> {
           JsonObject found = post(session + "/element", wanted.toString()).getAsJsonObject();
           String id = found.entrySet().iterator().next().getValue().getAsString();
@@ -199,7 +199,7 @@ public final class Browser implements AutoCloseable {
     chromium("Emulation.setEmulatedMedia", media.getAsJsonObject());
   }
 
-  /** What the page has logged since the last call, such as refusals of its security policy. */
+  /** What the page has logged since the last call, such as rejections of its security policy. */
   public List<String> log() {
     List<String> lines = new ArrayList<>();
     post(session + "/se/log", "{\"type\": \"browser\"}")
@@ -230,7 +230,7 @@ public final class Browser implements AutoCloseable {
       HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
       JsonElement value = JsonParser.parseString(answer.body()).getAsJsonObject().get("value");
       if (answer.statusCode() != 200) {
-        throw new RefusedException(value.getAsJsonObject().get("message").getAsString());
+        throw new RejectedException(value.getAsJsonObject().get("message").getAsString());
       }
       return value;
     } catch (IOException e) {
@@ -242,10 +242,10 @@ public final class Browser implements AutoCloseable {
   }
 
   /** The browser can't do this, perhaps not yet. */
-  private static final class RefusedException extends RuntimeException {
+  private static final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    RefusedException(String message) {
+    RejectedException(String message) {
       super(message);
     }
   }

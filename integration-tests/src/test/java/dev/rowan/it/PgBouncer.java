@@ -54,7 +54,7 @@ public final class PgBouncer implements AutoCloseable {
               .formatted(portOf(endpoint), port, users, poolSize);
       List<String> command = new ArrayList<>();
       if (System.getProperty("user.name").equals("root")) {
-        // It refuses to run as root, as PostgreSQL does.
+        // It rejects to run as root, as PostgreSQL does.
         command.addAll(List.of("unshare", "--user"));
       }
       command.addAll(program);

@@ -45,8 +45,8 @@ public final class HostAddresses {
   }
 
   /**
-   * The first of several addresses that accepts a connection. If none does, one that didn't refuse,
-   * so that the caller is refused only if no address has a listener.
+   * The first of several addresses that accepts a connection. If none does, one that didn't reject,
+   * so that the caller is rejected only if no address has a listener.
    */
   static InetSocketAddress answering(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {

@@ -108,8 +108,8 @@ public abstract sealed class RaftException extends Exception {
   }
 
   /** The change of members cannot be made; nothing was changed. */
-  public static final class ChangeRefused extends RaftException {
-    public ChangeRefused(String message) {
+  public static final class ChangeRejected extends RaftException {
+    public ChangeRejected(String message) {
       super(message);
     }
   }

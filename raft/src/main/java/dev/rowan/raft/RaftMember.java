@@ -84,7 +84,7 @@ public interface RaftMember extends AutoCloseable {
   RaftMeasures measures();
 
   /**
-   * Hands leadership over to another voter. Fails with {@link RaftException.ChangeRefused} if this
+   * Hands leadership over to another voter. Fails with {@link RaftException.ChangeRejected} if this
    * member doesn't lead or the other has no vote, and with {@link RaftException.UnknownOutcome} if
    * the other doesn't lead in time.
    */
@@ -93,8 +93,8 @@ public interface RaftMember extends AutoCloseable {
   /**
    * Adds a member that runs and waits to join. The future is completed when the member is up to
    * date and a voter. Like every change of members, this works at any member. It fails with {@link
-   * RaftException.ChangeRefused} or {@link RaftException.NoLeader} if nothing was changed, and with
-   * {@link RaftException.UnknownOutcome} if that isn't known.
+   * RaftException.ChangeRejected} or {@link RaftException.NoLeader} if nothing was changed, and
+   * with {@link RaftException.UnknownOutcome} if that isn't known.
    */
   CompletableFuture<Void> addVoter(long peerId, String address);
 

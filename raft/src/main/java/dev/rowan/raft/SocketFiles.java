@@ -51,7 +51,7 @@ public final class SocketFiles {
   }
 
   /**
-   * Only a refused connection shows that the process is gone.
+   * Only a rejected connection shows that the process is gone.
    *
    * @throws IOException for a socket of another user or type, or one whose queue is full
    */
@@ -60,7 +60,7 @@ public final class SocketFiles {
       probe.configureBlocking(false);
       probe.connect(UnixDomainSocketAddress.of(path));
       return true;
-    } catch (ConnectException refused) {
+    } catch (ConnectException rejected) {
       return false;
     } catch (SocketException e) {
       throw new IOException("another process may use the socket: " + e.getMessage());

@@ -118,7 +118,7 @@ class BadDayTest {
 
       assertThatThrownBy(() -> Cluster.get(cluster.member(cluster.awaitLeader()).remove(other)))
           .cause()
-          .isInstanceOf(RaftException.ChangeRefused.class)
+          .isInstanceOf(RaftException.ChangeRejected.class)
           .hasMessage("too few of the members would have the log");
       cluster.write("after");
     }

@@ -158,7 +158,7 @@ class CallTest {
     }
   }
 
-  /** A member that was refused tries again after a heartbeat only, unless the other one calls. */
+  /** A member that was rejected tries again after a heartbeat only, unless the other one calls. */
   @Test
   void whoeverCallsIsReachedAtOnce() throws Exception {
     RaftConfig.Timing slow =
@@ -253,7 +253,7 @@ class CallTest {
   }
 
   @Test
-  void moreThanMayBeOpenIsRefused() throws Exception {
+  void moreThanMayBeOpenIsRejected() throws Exception {
     RaftConfig.Limits d = RaftConfig.Limits.DEFAULT;
     RaftConfig.Limits few =
         new RaftConfig.Limits(

@@ -56,7 +56,7 @@ class MembershipTest {
       assertThatThrownBy(
               () -> Cluster.get(cluster.member(1).addVoter(2, Cluster.text(Ports.freeAddress()))))
           .cause()
-          .isInstanceOf(RaftException.ChangeRefused.class)
+          .isInstanceOf(RaftException.ChangeRejected.class)
           .hasMessageContaining("is unreachable");
       assertThatThrownBy(() -> Cluster.get(cluster.member(1).addVoter(1, "127.0.0.1:1")))
           .cause()

@@ -81,11 +81,11 @@ class ProposalStreamsTest {
       send(PROPOSE, STREAM_NUMBER, header.concat(ByteString.copyFromUtf8(text)).toByteArray());
     }
 
-    boolean refused() throws IOException {
+    boolean rejected() throws IOException {
       return kindOfAnswerTo(STREAM_NUMBER) == REFUSED;
     }
 
-    /** Whether nothing that was sent until now was refused. */
+    /** Whether nothing that was sent until now was rejected. */
     boolean taken() throws IOException {
       send(PING, 2, new byte[0]);
       return kindOfAnswerTo(2) == REPLY;
@@ -129,7 +129,7 @@ class ProposalStreamsTest {
         assertThat(member.taken()).isTrue();
 
         member.propose(7, term, "after a gap");
-        assertThat(member.refused()).isTrue();
+        assertThat(member.rejected()).isTrue();
       }
       cluster.write("after");
       cluster.awaitSame("after");
@@ -140,20 +140,20 @@ class ProposalStreamsTest {
   }
 
   @Test
-  void aMemberThatDoesNotLeadInTheirTermRefusesThem() throws Exception {
+  void aMemberThatDoesNotLeadInTheirTermRejectsThem() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       long leader = cluster.awaitLeader();
       long follower = cluster.aFollower();
       try (OlderMember member = new OlderMember(cluster.member(follower).address(), follower)) {
         member.stream(term, 1);
-        assertThat(member.refused()).isTrue();
+        assertThat(member.rejected()).isTrue();
       }
       try (OlderMember member = new OlderMember(cluster.member(leader).address(), leader)) {
         member.stream(term - 1, 1);
-        assertThat(member.refused()).isTrue();
+        assertThat(member.rejected()).isTrue();
         member.propose(1, term - 1, "late");
-        assertThat(member.refused()).isTrue();
+        assertThat(member.rejected()).isTrue();
       }
       cluster.write("after");
       cluster.awaitSame("after");

@@ -163,7 +163,7 @@ class RaftMemberTest {
       assertThatThrownBy(() -> Cluster.get(cluster.member(leader).transferLeadership(leader)))
           .isInstanceOf(ExecutionException.class)
           .cause()
-          .isInstanceOf(RaftException.ChangeRefused.class);
+          .isInstanceOf(RaftException.ChangeRejected.class);
       cluster.write("after");
       cluster.awaitSame("after");
     }

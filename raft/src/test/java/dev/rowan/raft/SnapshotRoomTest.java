@@ -33,7 +33,7 @@ class SnapshotRoomTest {
     return away;
   }
 
-  private static void awaitRefusal(Cluster cluster, long id) {
+  private static void awaitRejection(Cluster cluster, long id) {
     await()
         .atMost(Cluster.PATIENCE)
         .until(() ->
@@ -46,7 +46,7 @@ class SnapshotRoomTest {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
       long away = away(cluster);
       cluster.limits(NO_ROOM).open(away, RaftConfig.Start.NEW);
-      awaitRefusal(cluster, away);
+      awaitRejection(cluster, away);
       cluster.write("meanwhile");
 
       assertThat(cluster.member(away).stopped()).isNotDone();
@@ -63,7 +63,7 @@ class SnapshotRoomTest {
     try (Cluster cluster = new Cluster(folder, NO_ROOM, null).begin(3)) {
       long away = away(cluster);
       cluster.open(away, RaftConfig.Start.NEW);
-      awaitRefusal(cluster, away);
+      awaitRejection(cluster, away);
       cluster.write("meanwhile");
 
       for (long id : cluster.open()) {

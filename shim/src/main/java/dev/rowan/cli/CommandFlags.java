@@ -36,8 +36,8 @@ record CommandFlags(String command, Set<Flag> store, Set<String> valued, Set<Str
     throw new UsageException(command + ": unknown flag --" + name);
   }
 
-  /** Refuses further arguments that aren't flags. */
-  static void refuseMore(String command, Arguments given, int most) throws UsageException {
+  /** Rejects further arguments that aren't flags. */
+  static void rejectMore(String command, Arguments given, int most) throws UsageException {
     if (given.others().size() > most) {
       String first = UsageException.quoted(given.others().get(most));
       throw new UsageException(command + ": unexpected argument " + first);

@@ -35,7 +35,7 @@ public final class CommandLine {
     Flags flags = Flags.read(Flags.arguments(args), env);
     Invocation server = server(flags, Map.of(), terminal);
     if (server instanceof Invocation.Serve) {
-      KineOptions.refuse(flags, env);
+      KineOptions.reject(flags, env);
     }
     return server;
   }

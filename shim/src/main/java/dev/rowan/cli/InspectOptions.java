@@ -157,7 +157,7 @@ final class InspectOptions {
     valued.addAll(Names.SHORT);
     Arguments given =
         Arguments.read(args, new CommandFlags(command, DATABASE, valued, Set.of(SHOW_SECRETS)));
-    CommandFlags.refuseMore(command, given, 1);
+    CommandFlags.rejectMore(command, given, 1);
     rename(given, "n", Names.NAMESPACE);
     rename(given, "o", Names.OUTPUT);
     return given;

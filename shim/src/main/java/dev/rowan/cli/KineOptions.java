@@ -100,10 +100,10 @@ final class KineOptions {
   }
 
   /**
-   * Refuses a server that would have its data in a new directory, although variables say where kine
+   * Rejects a server that would have its data in a new directory, although variables say where kine
    * has its own.
    */
-  static void refuse(Flags flags, Map<String, String> env) throws UsageException {
+  static void reject(Flags flags, Map<String, String> env) throws UsageException {
     for (String variable : List.of("KINE_ENDPOINT", "KINE_LISTEN_ADDRESS")) {
       if (!env.getOrDefault(variable, "").isEmpty()
           && flags.given(Flag.ENDPOINT) == null
@@ -180,7 +180,7 @@ final class KineOptions {
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
             : KineEndpoint.of(endpoint.text(), config.endpoint());
-    // A quorum refuses kine's file by itself.
+    // A quorum rejects kine's file by itself.
     return config.quorum() == null
         ? new Invocation.Serve(config.inPlaceOf(kine, store(config.endpoint())), notes)
         : server;

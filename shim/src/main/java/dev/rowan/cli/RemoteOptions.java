@@ -74,7 +74,7 @@ final class RemoteOptions {
         return url;
       }
     } catch (URISyntaxException e) {
-      // Refused below, like a URL with a path.
+      // Rejected below, like a URL with a path.
     }
     throw new UsageException(
         "--endpoints must be like http://127.0.0.1:2379. To read a database, use --endpoint");

@@ -95,7 +95,7 @@ final class RestoreOptions {
     if (given.others().isEmpty()) {
       throw new UsageException("restore needs the path of a snapshot");
     }
-    CommandFlags.refuseMore(COMMAND, given, 1);
+    CommandFlags.rejectMore(COMMAND, given, 1);
     Flags target = Flags.some(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
     return new Invocation.RestoreJob(

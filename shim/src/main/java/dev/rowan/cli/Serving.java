@@ -69,11 +69,14 @@ final class Serving {
 
   /** Ends the process at once: it must not go on without a working store. */
   private static void halt(Throwable cause) {
-    var line = LoggerFactory.getLogger(Server.class).atError().addMarker(Logging.FATAL);
+    Logger log = LoggerFactory.getLogger(Server.class);
     if (cause instanceof MemberFailure) {
-      line.log(cause.getMessage());
+      log.atError().addMarker(Logging.FATAL).log(cause.getMessage());
     } else {
-      line.setCause(cause).log("the store cannot go on; the process ends");
+      log.atError()
+          .addMarker(Logging.FATAL)
+          .setCause(cause)
+          .log("the store cannot go on; the process ends");
     }
     Runtime.getRuntime().halt(Main.EXIT_FAILURE);
   }

@@ -146,7 +146,7 @@ final class TransferOptions {
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(IMPORT_HELP);
     }
-    CommandFlags.refuseMore(IMPORT, given, 0);
+    CommandFlags.rejectMore(IMPORT, given, 0);
     String from = text(given, "from");
     if (from == null) {
       throw new UsageException(
@@ -185,7 +185,7 @@ final class TransferOptions {
         null);
   }
 
-  /** Refuses flags for another kind of source. */
+  /** Rejects flags for another kind of source. */
   private static void checkFlags(Arguments given, boolean live, boolean kine)
       throws UsageException {
     for (String flag : LIVE_FLAGS) {
@@ -206,7 +206,7 @@ final class TransferOptions {
     if (given.others().isEmpty()) {
       throw new UsageException("export needs the path of a new file");
     }
-    CommandFlags.refuseMore(EXPORT, given, 1);
+    CommandFlags.rejectMore(EXPORT, given, 1);
     return new Invocation.ExportJob(
         Options.endpoint(Flags.some(STORE, given, env)),
         FlagValue.path(EXPORT, given.others().getFirst()),

@@ -58,7 +58,7 @@ final class BatchOutcomes {
   }
 
   /**
-   * Compares this member with the proposer of a refused batch. The proposer had the expected head
+   * Compares this member with the proposer of a rejected batch. The proposer had the expected head
    * from earlier entries, which this member has applied too. If this member never had that head,
    * its store differs from the others'.
    */

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * the answers of members that run. Waits for these answers.
  *
  * <p>A member that lost its data must not come back under the same id, because it could vote twice
- * in a term. So a member with an empty folder is refused if the others know that it has run before.
- * That only works while one of them runs.
+ * in a term. So a member with an empty folder is rejected if the others know that it has run
+ * before. That only works while one of them runs.
  */
 public final class Bootstrap {
   private final QuorumConfig config;
@@ -93,7 +93,7 @@ public final class Bootstrap {
   }
 
   /**
-   * Refuses --force-new-cluster if the others removed this member, or if one of them still runs:
+   * Rejects --force-new-cluster if the others removed this member, or if one of them still runs:
    * the flag would remove that member, whose data may be newer.
    *
    * @param stored this member's list of members
@@ -155,20 +155,20 @@ public final class Bootstrap {
    * the addition of this member yet, but another member has.
    */
   private Answer agreeing() throws StartException, InterruptedException {
-    StartException refusal = null;
+    StartException rejection = null;
     do {
       for (Member other : config.others()) {
         Answer answer = asking.askAny(other.addresses());
         if (answer != null) {
-          refusal = disagreement(answer);
-          if (refusal == null) {
+          rejection = disagreement(answer);
+          if (rejection == null) {
             return answer;
           }
         }
       }
-    } while (refusal == null && asking.again());
-    throw refusal != null
-        ? refusal
+    } while (rejection == null && asking.again());
+    throw rejection != null
+        ? rejection
         : new StartException(
             "cannot fetch cluster info from peer urls: none of --initial-cluster's other members"
                 + " answers");

@@ -29,7 +29,7 @@ final class MemberDiscovery implements Bootstrap.Asking {
   /**
    * Time that a member has to answer after it accepted the connection: etcd's. A busy member may
    * take seconds, and without its answer a member that lost its log would start again and could
-   * vote twice. Members that start together don't wait: a member that doesn't listen yet refuses
+   * vote twice. Members that start together don't wait: a member that doesn't listen yet rejects
    * the connection, and a member that is starting answers so at once.
    */
   static final Duration ANSWER_MAX = Duration.ofSeconds(10);

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * @param folder of this member's log, next to the file of its data
  * @param timing from --heartbeat-interval and --election-timeout
  * @param limits of the log
- * @param strictReconfig whether changes of members that would cost the majority are refused
+ * @param strictReconfig whether changes of members that would cost the majority are rejected
  * @param learnersMax most learners at a time
  * @param tls null if this member has no certificate
  */

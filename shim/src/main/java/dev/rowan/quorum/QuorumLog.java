@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * append   on the leader: proposes the batch as one entry, or several. When a majority has it on
  *          disk, every member applies it in the same order: the batch is appended if the head is
- *          where the batch expects it, and refused if not. On another member: unavailable
+ *          where the batch expects it, and rejected if not. On another member: unavailable
  * head     asks for Raft's read index, and reads this member's file once it is that far
  * rows     reads this member's file
  * </pre>
@@ -196,12 +196,12 @@ public final class QuorumLog implements RevisionLog {
       // The batch may be in the state that this member has just received.
       case FORGOTTEN ->
           throw new LogException.UnknownOutcome("appending: forgotten", forgotten(batch));
-      case REFUSED -> throw refused(batch);
+      case REFUSED -> throw rejected(batch);
     }
   }
 
   /** The head moved, or another large batch came between the entries of this one. */
-  private LogException refused(Batch batch) {
+  private LogException rejected(Batch batch) {
     Head now = machine.head();
     return now.position() > batch.expectedPosition()
         ? conflict(batch, now)

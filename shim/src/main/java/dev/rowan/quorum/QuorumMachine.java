@@ -115,7 +115,7 @@ final class QuorumMachine implements RaftStateMachine {
     reached(position);
   }
 
-  /** If a batch comes twice, the first copy moves the head, and the second one is refused. */
+  /** If a batch comes twice, the first copy moves the head, and the second one is rejected. */
   private void append(LogPosition position, Batch batch) throws IOException {
     if (file.append(batch, note(position))) {
       stored = position;

@@ -15,6 +15,7 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.LocalChannel;
@@ -29,7 +30,6 @@ import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.telemetry.metrics.CallTracers;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.tracing.Tracing;
@@ -190,7 +190,7 @@ public final class Server implements AutoCloseable {
       return null;
     }
     starting.reached(StartPages.Stage.MEMBERS);
-    // The options refuse a quorum over anything but a file.
+    // The options reject a quorum over anything but a file.
     Endpoint.Sqlite endpoint = (Endpoint.Sqlite) config.endpoint();
     try {
       if (!config.isOn(Flag.BEGIN_EMPTY)) {

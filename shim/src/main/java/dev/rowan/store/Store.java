@@ -23,7 +23,7 @@ import dev.rowan.store.compaction.AutoCompaction;
 import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.history.HistoryConfig;
 import dev.rowan.store.history.HistoryExpiry;
-import dev.rowan.store.history.PastStore;
+import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.PacedJob;
@@ -91,7 +91,7 @@ public final class Store implements AutoCloseable {
   private final CompactionHashes compactionHashes;
   private final Pruner pruner;
   private final Maintenance maintenance;
-  private final PastStore history;
+  private final HistoryStore history;
   private final Resources resources;
   private final List<CommitListener> subscribers = new CopyOnWriteArrayList<>();
 
@@ -177,7 +177,7 @@ public final class Store implements AutoCloseable {
             new HashCalls(
                 identity, index, log, compactionHashes, longTasks, threads.timer, timeout),
             new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics()));
-    history = new PastStore(log, index, state.values(), config.history(), host.memory());
+    history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
     resources =
         new Resources(
             new ResourceSizes(log, index, threads.history, threads.timer), new ResourceWrites());
@@ -212,8 +212,8 @@ public final class Store implements AutoCloseable {
     poller.start();
     hub.start();
     resources.start(threads);
-    deadlines.add(sequencer::refuseLate);
-    deadlines.add(gate::refuseLate);
+    deadlines.add(sequencer::rejectLate);
+    deadlines.add(gate::rejectLate);
     threads.repeat(Deadlines.PRECISION, () -> deadlines.check(System.nanoTime()));
     startExpiry();
     startCompaction();
@@ -278,7 +278,7 @@ public final class Store implements AutoCloseable {
         .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
   }
 
-  /** Deletes expired simple tokens. They are refused as soon as they expire. */
+  /** Deletes expired simple tokens. They are rejected as soon as they expire. */
   private void expireTokens() {
     if (!auth().tokens().ended().isEmpty()) {
       submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
@@ -305,9 +305,9 @@ public final class Store implements AutoCloseable {
     var _ =
         sequencer
             .submit(command)
-            .whenComplete((_, refusal) -> {
-              if (refusal != null) {
-                LOG.debug("a background command was refused; it is tried again", refusal);
+            .whenComplete((_, rejection) -> {
+              if (rejection != null) {
+                LOG.debug("a background command was refused; it is tried again", rejection);
               }
             });
   }
@@ -433,7 +433,7 @@ public final class Store implements AutoCloseable {
     return maintenance;
   }
 
-  public PastStore history() {
+  public HistoryStore history() {
     return history;
   }
 

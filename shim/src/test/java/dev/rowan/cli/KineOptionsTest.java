@@ -232,7 +232,7 @@ class KineOptionsTest {
         "--debug=perhaps",
         "argument"
       })
-  void unsupportedFlagsAndInvalidValuesAreRefused(String line) {
+  void unsupportedFlagsAndInvalidValuesAreRejected(String line) {
     String flag = line.replaceFirst("=.*", "");
 
     assertThatThrownBy(() -> parse(line, Map.of()))

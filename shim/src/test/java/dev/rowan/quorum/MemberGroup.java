@@ -42,7 +42,7 @@ public final class MemberGroup implements AutoCloseable {
 
   /**
    * A member that answered within this time counts as connected, so a busy machine may pause for as
-   * long. Without a leader, an addition is refused after three times as long; that must be before
+   * long. Without a leader, an addition is rejected after three times as long; that must be before
    * {@link #REQUEST_TIMEOUT}.
    */
   private static final Duration ELECTION = Duration.ofMillis(1500);

@@ -74,7 +74,7 @@ class PeerUrlTest {
         "unix:",
         "ftp://h:1"
       })
-  void whatIsMoreOrLessIsRefused(String text) {
+  void whatIsMoreOrLessIsRejected(String text) {
     assertThatThrownBy(() -> PeerUrl.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith(

@@ -95,7 +95,7 @@ final class QuorumLogTest extends RevisionLogContract {
   }
 
   @Test
-  void fileOfAnotherClusterIsRefused() {
+  void fileOfAnotherClusterIsRejected() {
     log.close();
 
     assertThatThrownBy(() ->

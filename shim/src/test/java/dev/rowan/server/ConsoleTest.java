@@ -115,7 +115,7 @@ class ConsoleTest {
   }
 
   @Test
-  void otherFilesAndMethodsAreRefused() throws Exception {
+  void otherFilesAndMethodsAreRejected() throws Exception {
     assertThat(get("/console/nothing.js").statusCode()).isEqualTo(404);
     assertThat(get("/console/..%2fdev").statusCode()).isEqualTo(404);
     assertThat(get("/console/../Console.class").statusCode()).isEqualTo(404);

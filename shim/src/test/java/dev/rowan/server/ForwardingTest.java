@@ -112,7 +112,7 @@ class ForwardingTest {
   }
 
   @Test
-  void refusalsComeBackAsTheyAre() {
+  void rejectionsComeBackAsTheyAre() {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(members.other.channel());
 
     assertThatThrownBy(() -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(5).build()))
@@ -271,13 +271,13 @@ class ForwardingTest {
     members.other.relay.changed(7, 0);
     Future<PutResponse> late = asked("late");
     await().until(() -> !late.isDone());
-    members.other.instance.sequencer().refuseLate(System.nanoTime());
+    members.other.instance.sequencer().rejectLate(System.nanoTime());
     assertThat(late.isDone()).isFalse();
     members
         .other
         .instance
         .sequencer()
-        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
+        .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(late))
         .hasRootCauseMessage("DEADLINE_EXCEEDED: context deadline exceeded");
@@ -289,7 +289,7 @@ class ForwardingTest {
 
   /** C-10: as etcd tells them apart. */
   @Test
-  void whatALeaderNeverAnswersIsRefusedWhenItsTimeIsOver() {
+  void whatALeaderNeverAnswersIsRejectedWhenItsTimeIsOver() {
     members.other.way = Way.HOLDS;
     Future<PutResponse> before = asked("before");
     await().until(() -> members.other.heldCalls() == 1);
@@ -300,7 +300,7 @@ class ForwardingTest {
         .other
         .instance
         .sequencer()
-        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
+        .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(before))
         .hasRootCauseMessage(
@@ -310,7 +310,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatWasUnderWayWhenTheLastLeaderWasLostIsRefusedWhenItsTimeIsOver() {
+  void whatWasUnderWayWhenTheLastLeaderWasLostIsRejectedWhenItsTimeIsOver() {
     members.other.way = Way.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
@@ -319,7 +319,7 @@ class ForwardingTest {
         .other
         .instance
         .sequencer()
-        .refuseLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
+        .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(asked))
         .hasRootCauseMessage(
@@ -342,7 +342,7 @@ class ForwardingTest {
         .withMessageContaining("etcdserver: too many requests");
     assertThat(calls).noneMatch(call -> call.answer.isDone());
     calls.getFirst().cancel();
-    members.other.instance.sequencer().refuseLate(System.nanoTime());
+    members.other.instance.sequencer().rejectLate(System.nanoTime());
     TestCall<PutResponse> next = new TestCall<>();
     members.other.instance.sequencer().submit(new Command.Put(put("v")), Caller.NOBODY, next);
     assertThat(next.answer.isDone()).isFalse();
@@ -354,7 +354,7 @@ class ForwardingTest {
   }
 
   @Test
-  void aCommandThatCannotBeReadIsRefusedAlone() throws Exception {
+  void aCommandThatCannotBeReadIsRejectedAlone() throws Exception {
     Call call =
         Call.newBuilder()
             .addCommands(dev.rowan.proto.rowanpb.Command.getDefaultInstance())

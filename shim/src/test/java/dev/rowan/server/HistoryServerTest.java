@@ -312,13 +312,13 @@ class HistoryServerTest {
 
       Output found = run("show", "deployments/shop/web", "--user=reader:p", url);
       Output missing = run("show", "deployments/shop/api", "--user=reader:p", url);
-      Output refused = run("show", "/other", "--user=reader:p", url);
+      Output rejected = run("show", "/other", "--user=reader:p", url);
 
       assertThat(found.err()).isEmpty();
       assertThat(found.out()).isEqualTo("here\n");
       assertThat(missing.err())
           .startsWith("rowan: /registry/deployments/shop/api did not exist then");
-      assertThat(refused.err()).contains("permission denied");
+      assertThat(rejected.err()).contains("permission denied");
     }
   }
 

@@ -104,7 +104,7 @@ class HttpServerTest {
 
   /** C-9, in the order of sizes: the request's limit, the message's, the body's. */
   @Test
-  void whatIsTooLargeIsRefusedAndTheConnectionGoesOn() throws Exception {
+  void whatIsTooLargeIsRejectedAndTheConnectionGoesOn() throws Exception {
     assertError(post("/v3/kv/put", put(1_600_000)), 400, 3, "etcdserver: request is too large");
     assertError(
         post("/v3/kv/put", put(3_000_000)),

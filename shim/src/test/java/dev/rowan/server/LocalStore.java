@@ -2,6 +2,7 @@ package dev.rowan.server;
 
 import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Cluster;
@@ -9,7 +10,6 @@ import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.telemetry.metrics.CallTracers;
 import java.util.List;
 
 /** A store and its services within the process, without a port. */

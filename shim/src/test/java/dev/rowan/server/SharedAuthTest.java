@@ -182,7 +182,7 @@ class SharedAuthTest {
   }
 
   @Test
-  void nobodyIsRefusedByAnOlderState() {
+  void nobodyIsRejectedByAnOlderState() {
     var cluster = ClusterGrpc.newBlockingStub(known("alice"));
 
     grantRole(root, "alice", "root");

@@ -81,7 +81,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void momentsAfterItsLastChangeAreRefused() {
+  void momentsAfterItsLastChangeAreRejected() {
     String end = "ends with revision 3 (2025-06-01T12:01:00Z), and the others may have later ones";
 
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=4")).contains(end);
@@ -92,7 +92,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void memberThatRunsIsRefused() throws Exception {
+  void memberThatRunsIsRejected() throws Exception {
     try (MemberFile _ = open()) {
       assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=2")).contains("is in use by");
       assertThat(run("history", "greeting", "--data-dir=" + folder)).contains("is in use by");

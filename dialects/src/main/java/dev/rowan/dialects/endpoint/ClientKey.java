@@ -19,7 +19,7 @@ final class ClientKey {
       byte[] text = PemFiles.read(Path.of(key));
       return new String(text, StandardCharsets.ISO_8859_1).contains(BEGIN);
     } catch (IOException e) {
-      throw refused(e);
+      throw rejected(e);
     }
   }
 
@@ -36,7 +36,7 @@ final class ClientKey {
     try {
       var _ = PemFiles.keyManagers(Path.of(certificate), Path.of(key));
     } catch (IOException | GeneralSecurityException e) {
-      throw refused(e);
+      throw rejected(e);
     }
   }
 
@@ -47,7 +47,7 @@ final class ClientKey {
     }
   }
 
-  static IllegalArgumentException refused(Exception e) {
+  static IllegalArgumentException rejected(Exception e) {
     return new IllegalArgumentException(
         "the endpoint's sslcert and sslkey cannot be used: " + e.getMessage(), e);
   }

@@ -191,7 +191,7 @@ public sealed interface Endpoint {
       return store().server().isFilled();
     }
 
-    /** Refuses if another program has a name that a store with a history needs. Creates nothing. */
+    /** Rejects if another program has a name that a store with a history needs. Creates nothing. */
     default void checkNamesWithHistory() throws LogException {
       store().server().checkNamesWithHistory();
     }

@@ -121,7 +121,7 @@ final class Libpq {
         return found;
       }
     }
-    throw service.refused(
+    throw service.rejected(
         files.isEmpty()
             ? "needs a service file; name it in PGSERVICEFILE"
             : "is not a section of " + files + "; add it, or name another file in PGSERVICEFILE");

@@ -85,7 +85,7 @@ final class MysqlTlsOptions {
     return switch (setting.value().toLowerCase(Locale.ROOT)) {
       case "true", "1" -> true;
       case "false", "0" -> false;
-      default -> throw setting.refused("is not supported; use true or false");
+      default -> throw setting.rejected("is not supported; use true or false");
     };
   }
 
@@ -97,7 +97,7 @@ final class MysqlTlsOptions {
 
   private void mode(Setting next) {
     if (isOptional(driversMode(next)) && mode != null && !isOptional(driversMode(mode))) {
-      throw next.refused("contradicts " + mode + ", which demands TLS; leave one out");
+      throw next.rejected("contradicts " + mode + ", which demands TLS; leave one out");
     }
     mode = next;
   }
@@ -114,14 +114,14 @@ final class MysqlTlsOptions {
       case "verify-ca" -> "verify-ca";
       case "verify-full", "verify-identity", "true", "1" -> "verify-full";
       default ->
-          throw setting.refused(
+          throw setting.rejected(
               "is not supported; use disable, prefer, require, verify-ca or verify-full");
     };
   }
 
   private void file(Setting setting, String property) {
     if (!Files.isReadable(Path.of(setting.value()))) {
-      throw setting.refused("is not a file that can be read");
+      throw setting.rejected("is not a file that can be read");
     }
     properties.put(property, setting.value());
     properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
@@ -130,9 +130,9 @@ final class MysqlTlsOptions {
   /** Checks the files, and sets the driver's properties. */
   void apply() {
     ClientKey.check(properties.get(MysqlTls.CERTIFICATE), properties.get(MysqlTls.KEY));
-    refuseBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "serverSslCert");
-    refuseBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "trustStore");
-    refuseBoth(MysqlTls.KEY, "sslkey or --key-file", "keyStore");
+    rejectBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "serverSslCert");
+    rejectBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "trustStore");
+    rejectBoth(MysqlTls.KEY, "sslkey or --key-file", "keyStore");
     properties.put(MODE, resultingMode());
     if (mode == null) {
       properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
@@ -144,7 +144,7 @@ final class MysqlTlsOptions {
     }
   }
 
-  private void refuseBoth(String property, String names, String drivers) {
+  private void rejectBoth(String property, String names, String drivers) {
     if (properties.containsKey(property) && properties.containsKey(drivers)) {
       throw new IllegalArgumentException(
           "the endpoint's " + drivers + " contradicts " + names + "; leave one out");

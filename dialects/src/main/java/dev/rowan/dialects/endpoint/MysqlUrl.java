@@ -182,7 +182,7 @@ final class MysqlUrl {
 
   private static String seconds(Setting setting) {
     if (!setting.value().matches("[0-9]{1,6}")) {
-      throw setting.refused("is not a number of seconds");
+      throw setting.rejected("is not a number of seconds");
     }
     return setting.value();
   }
@@ -207,7 +207,7 @@ final class MysqlUrl {
       end = part.end();
     }
     if (end == 0 || end < text.length()) {
-      throw setting.refused("is not a duration, such as 5s, 1m30s or 500ms");
+      throw setting.rejected("is not a duration, such as 5s, 1m30s or 500ms");
     }
     return Integer.toString((int) Math.ceil(millis));
   }

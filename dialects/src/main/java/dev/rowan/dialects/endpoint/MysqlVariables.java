@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * System variables of a MySQL server for Rowan's sessions. The server refuses those that it doesn't
+ * System variables of a MySQL server for Rowan's sessions. The server rejects those that it doesn't
  * know. Variables on which Rowan's guarantees rest are left out.
  */
 final class MysqlVariables {

@@ -33,7 +33,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     List<String> addresses = list(address);
     List<String> names = list(host).isEmpty() ? addresses : list(host);
     if (address != null && !addresses.isEmpty() && addresses.size() != names.size()) {
-      throw address.refused("needs one address for each of the " + names.size() + " hosts");
+      throw address.rejected("needs one address for each of the " + names.size() + " hosts");
     }
     List<String> ports = ports(port, Math.max(1, names.size()));
     if (names.isEmpty()) {
@@ -109,7 +109,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     try {
       return InetAddress.ofLiteral(address).getHostAddress();
     } catch (IllegalArgumentException e) {
-      throw setting.refused("is not an address in digits; name hosts in host or PGHOST");
+      throw setting.rejected("is not an address in digits; name hosts in host or PGHOST");
     }
   }
 

@@ -174,7 +174,7 @@ final class PostgresOptions {
       case "any", "prefer-standby" -> "any";
       case "primary", "read-write" -> "primary";
       default ->
-          throw setting.refused(
+          throw setting.rejected(
               "is not supported: Rowan reads and writes on the primary; use read-write");
     };
   }
@@ -182,13 +182,13 @@ final class PostgresOptions {
   private static void checkEncoding(Setting setting) {
     String plain = setting.value().toUpperCase(Locale.ROOT).replace("-", "");
     if (!Set.of("UTF8", "UNICODE", "AUTO").contains(plain)) {
-      throw setting.refused("is not supported; it is always UTF8");
+      throw setting.rejected("is not supported; it is always UTF8");
     }
   }
 
   private static String seconds(Setting setting) {
     if (!setting.value().matches("[0-9]{1,6}")) {
-      throw setting.refused("is not a number of seconds");
+      throw setting.rejected("is not a number of seconds");
     }
     return setting.value();
   }
@@ -225,7 +225,7 @@ final class PostgresOptions {
     Setting factory = settings.get(PGProperty.SOCKET_FACTORY.getName());
     Setting peer = settings.get(PostgresSockets.PEER);
     if (factory != null && (location.hasSocket() || !location.addresses().isEmpty())) {
-      throw factory.refused("cannot be used with a unix socket or with hostaddr; leave it out");
+      throw factory.rejected("cannot be used with a unix socket or with hostaddr; leave it out");
     }
     if (peer != null && location.hasNetwork()) {
       warnings.add(peer + " checks only unix sockets; over TCP, use sslmode=verify-full");

@@ -120,13 +120,14 @@ final class PostgresTlsOptions {
     }
     if (root != null && root.value().equals(PostgresTls.SYSTEM)) {
       if (mode != null && !mode.value().equals(VERIFY_FULL)) {
-        throw mode.refused("is too weak for " + root + "=system; leave it out, or say verify-full");
+        throw mode.rejected(
+            "is too weak for " + root + "=system; leave it out, or say verify-full");
       }
       return atLeast(mode, VERIFY_FULL, ROOT);
     }
     if (is("sslnegotiation", "direct")) {
       if (mode != null && rank(mode) < MODES.indexOf("prefer")) {
-        throw mode.refused("is too weak for sslnegotiation=direct; use require or verify-full");
+        throw mode.rejected("is too weak for sslnegotiation=direct; use require or verify-full");
       }
       mode = atLeast(mode, REQUIRE, "sslnegotiation");
     }
@@ -181,7 +182,7 @@ final class PostgresTlsOptions {
     choose("gssencmode", "gssEncMode", List.of("disable", "allow", "prefer", REQUIRE));
     Setting gss = given("gssencmode");
     if (gss != null && is("gssencmode", REQUIRE) && is("sslnegotiation", "direct")) {
-      throw gss.refused("contradicts sslnegotiation=direct; leave one out");
+      throw gss.rejected("contradicts sslnegotiation=direct; leave one out");
     }
     if (gss != null && gss.inherited() && is("gssencmode", "prefer")) {
       // That is libpq's default, which uses GSSAPI only with a ticket. pgjdbc would always try.
@@ -190,7 +191,7 @@ final class PostgresTlsOptions {
     properties.remove("requireAuth", "");
     Setting shown = given("sslcertmode");
     if (shown != null && shown.oneOf(List.of("disable", "allow", REQUIRE)).equals(REQUIRE)) {
-      throw shown.refused(
+      throw shown.rejected(
           "is not supported; use allow, and clientcert=verify-full in the server's pg_hba.conf");
     }
   }
@@ -209,7 +210,7 @@ final class PostgresTlsOptions {
     if (factory != null && factory.value().endsWith(".NonValidatingFactory")) {
       Setting demanded = given(MODE);
       if (demanded != null && demanded.value().startsWith("verify-")) {
-        throw demanded.refused(
+        throw demanded.rejected(
             "contradicts " + factory + ", which verifies nothing; leave one out");
       }
     }
@@ -219,7 +220,7 @@ final class PostgresTlsOptions {
     if (root.value().equals(PostgresTls.SYSTEM)) {
       special = root;
     } else if ((verifies() || !root.inherited()) && !isReadable(Path.of(root.value()))) {
-      throw root.refused("is not a file that can be read");
+      throw root.rejected("is not a file that can be read");
     }
     if (verifies() && factory != null) {
       throw new IllegalArgumentException(
@@ -248,7 +249,7 @@ final class PostgresTlsOptions {
       return;
     }
     if (!verifies()) {
-      throw setting.refused(
+      throw setting.rejected(
           "needs sslmode=verify-full or verify-ca; set it, or leave the list out");
     }
     special = setting;
@@ -256,7 +257,7 @@ final class PostgresTlsOptions {
     try {
       var _ = PostgresTls.revocationLists(asProperties());
     } catch (IOException | GeneralSecurityException e) {
-      throw setting.refused("cannot be used: " + e.getMessage());
+      throw setting.rejected("cannot be used: " + e.getMessage());
     }
   }
 
@@ -271,7 +272,7 @@ final class PostgresTlsOptions {
     int first = Math.max(2, min == null ? 0 : version(min));
     int last = max == null ? VERSIONS.size() - 1 : version(max);
     if (max != null && last < first) {
-      throw max.refused("is too old; use " + VERSIONS.get(first) + " or newer");
+      throw max.rejected("is too old; use " + VERSIONS.get(first) + " or newer");
     }
     if (first == last) {
       special = first > 2 ? min : max;
@@ -309,7 +310,7 @@ final class PostgresTlsOptions {
     try {
       var _ = PostgresTls.keyManagers(asProperties());
     } catch (IOException | GeneralSecurityException e) {
-      throw ClientKey.refused(e);
+      throw ClientKey.rejected(e);
     }
     properties.put(FACTORY, PostgresTls.class.getName());
   }

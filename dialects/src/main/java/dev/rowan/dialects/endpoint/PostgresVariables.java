@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * Settings of a PostgreSQL server for Rowan's sessions. The login sends them in {@code options},
- * and the server refuses those that it doesn't know. Settings that may lose data are left out.
+ * and the server rejects those that it doesn't know. Settings that may lose data are left out.
  */
 final class PostgresVariables {
   /**

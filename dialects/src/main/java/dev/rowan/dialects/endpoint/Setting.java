@@ -14,14 +14,14 @@ record Setting(String value, String origin, boolean inherited) {
   }
 
   /** An error that begins with the origin and the value. Not for passwords. */
-  IllegalArgumentException refused(String reason) {
+  IllegalArgumentException rejected(String reason) {
     return new IllegalArgumentException(origin + "=" + value + " " + reason);
   }
 
   /** Returns the value if it is one of these. */
   String oneOf(List<String> values) {
     if (!values.contains(value)) {
-      throw refused("is not supported; use one of " + values);
+      throw rejected("is not supported; use one of " + values);
     }
     return value;
   }

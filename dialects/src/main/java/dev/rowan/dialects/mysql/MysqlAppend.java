@@ -28,10 +28,10 @@ import org.slf4j.LoggerFactory;
  * network.
  *
  * <p>An append inserts the head's next position. Two instances that expect position 7 both insert
- * 8. The primary key lets one through. The other waits for the first one's commit and is refused as
- * a duplicate. If there is no head at 7 with the expected token, the next position is NULL, which
- * is refused too. Either way the server skips the statements that follow. The same happens on a
- * replica, which would let some users write.
+ * 8. The primary key lets one through. The other waits for the first one's commit and is rejected
+ * as a duplicate. If there is no head at 7 with the expected token, the next position is NULL,
+ * which is rejected too. Either way the server skips the statements that follow. The same happens
+ * on a replica, which would let some users write.
  *
  * <p>A batch that is larger than a packet goes in several. Only the last one commits.
  */
@@ -130,17 +130,17 @@ final class MysqlAppend {
     try {
       packets.sendAllButTheLast(connection);
     } catch (SQLException e) {
-      return refused(e, database.errors().translate(e, doing));
+      return rejected(e, database.errors().translate(e, doing));
     }
     try {
       packets.sendTheLast(connection);
     } catch (SQLException e) {
-      return refused(e, database.errors().translateAppend(e, doing));
+      return rejected(e, database.errors().translateAppend(e, doing));
     }
     return true;
   }
 
-  private static boolean refused(SQLException e, LogException otherwise) throws LogException {
+  private static boolean rejected(SQLException e, LogException otherwise) throws LogException {
     return switch (MysqlErrors.code(e)) {
       case MysqlErrors.DUPLICATE, MysqlErrors.NULL_REFUSED -> false;
       default -> throw otherwise;
@@ -148,7 +148,7 @@ final class MysqlAppend {
   }
 
   /**
-   * Reads why a batch was refused.
+   * Reads why a batch was rejected.
    *
    * @throws LogException.Unavailable if the server takes no writes: the next primary may lack the
    *     batch

@@ -20,7 +20,7 @@ final class MysqlConnections extends ServerConnections {
    */
   @Override
   protected boolean isUsableAfter(LogException failure, Connection connection) {
-    // A full disk refuses every append. If each cost a connection, reads would lack them.
+    // A full disk rejects every append. If each cost a connection, reads would lack them.
     return failure instanceof LogException.Full && MysqlAppend.restored(connection);
   }
 

@@ -48,13 +48,13 @@ final class MysqlErrors implements ServerErrors {
   /**
    * {@inheritDoc}
    *
-   * <p>If the server refused a statement, the transaction did not reach its commit. If the server
+   * <p>If the server rejected a statement, the transaction did not reach its commit. If the server
    * stopped, gave up the commit or didn't answer, the commit may have happened before.
    */
   @Override
   public LogException translateAppend(SQLException e, String doing) {
     return switch (code(e)) {
-      case PACKET_TOO_LARGE, ENTRY_TOO_LARGE -> new LogException.Refused(message(e, doing), e);
+      case PACKET_TOO_LARGE, ENTRY_TOO_LARGE -> new LogException.Rejected(message(e, doing), e);
       default ->
           answered(e) ? translate(e, doing) : new LogException.UnknownOutcome(message(e, doing), e);
     };

@@ -65,19 +65,19 @@ final class MysqlLog extends ServerLog {
   public void append(Batch batch) throws LogException {
     long expected = batch.expectedPosition();
     if (lag.newest() > expected) {
-      // Refuses a server that hasn't applied the newest writes yet: it would accept the batch.
+      // Rejects a server that hasn't applied the newest writes yet: it would accept the batch.
       var _ = head();
     }
-    Verdict refused = tryToAppend(batch);
-    if (refused != null && refused.expects(batch)) {
+    Verdict rejected = tryToAppend(batch);
+    if (rejected != null && rejected.expects(batch)) {
       // The head was missing and is there now: a server that lagged has applied it in between.
-      refused = tryToAppend(batch);
+      rejected = tryToAppend(batch);
     }
-    if (refused != null) {
-      if (refused.newestPosition() < expected) {
-        lag.check(expected, refused.newestPosition());
+    if (rejected != null) {
+      if (rejected.newestPosition() < expected) {
+        lag.check(expected, rejected.newestPosition());
       }
-      refused.decide(batch);
+      rejected.decide(batch);
     }
     lag.reached(expected + 1);
     space.appended(batch);
@@ -88,11 +88,11 @@ final class MysqlLog extends ServerLog {
         .call(
             "appending to",
             connection -> {
-              Verdict refused = tryToAppend(connection, batch);
-              if (refused == null) {
+              Verdict rejected = tryToAppend(connection, batch);
+              if (rejected == null) {
                 trim(connection, batch.expectedPosition() + 1);
               }
-              return Optional.ofNullable(refused);
+              return Optional.ofNullable(rejected);
             })
         .orElse(null);
   }
@@ -134,18 +134,18 @@ final class MysqlLog extends ServerLog {
   @Override
   protected List<InstanceRow> announce(Connection connection, InstanceRow self)
       throws SQLException, LogException {
-    refuseReplica(connection);
+    rejectReplica(connection);
     return super.announce(connection, self);
   }
 
   @Override
   protected void leave(Connection connection, long instanceId) throws SQLException, LogException {
-    refuseReplica(connection);
+    rejectReplica(connection);
     super.leave(connection, instanceId);
   }
 
   /** A replica would let some users write. */
-  private void refuseReplica(Connection connection) throws SQLException, LogException {
+  private void rejectReplica(Connection connection) throws SQLException, LogException {
     var _ = reads.head(connection);
   }
 

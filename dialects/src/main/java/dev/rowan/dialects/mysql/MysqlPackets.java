@@ -64,9 +64,9 @@ final class MysqlPackets {
   /**
    * Adds a row.
    *
-   * @throws LogException.Refused if it is larger than a packet
+   * @throws LogException.Rejected if it is larger than a packet
    */
-  void add(LogRow row) throws LogException.Refused {
+  void add(LogRow row) throws LogException.Rejected {
     begin(ROW, row.key(), row.value());
     values.add(row.id());
     values.add(row.key());
@@ -77,7 +77,7 @@ final class MysqlPackets {
   }
 
   /** As for a row of the log. */
-  void add(MetaRow row, long position) throws LogException.Refused {
+  void add(MetaRow row, long position) throws LogException.Rejected {
     ByteString blob = row.blob();
     begin(META, row.id(), blob == null ? ByteString.EMPTY : blob);
     values.add(row.bucket());
@@ -86,7 +86,7 @@ final class MysqlPackets {
     values.add(position);
   }
 
-  private void begin(Insert insert, ByteString id, ByteString value) throws LogException.Refused {
+  private void begin(Insert insert, ByteString id, ByteString value) throws LogException.Rejected {
     // An escaped byte takes two.
     long rowBytes = ROW_BYTES + 2L * (id.size() + value.size());
     if (rowBytes > rowBytesMax) {
@@ -94,7 +94,7 @@ final class MysqlPackets {
     }
     if (rowBytes > rowBytesMax) {
       // The server would close the connection without an answer.
-      throw refused(rowBytes);
+      throw rejected(rowBytes);
     }
     if (bytes > 0 && bytes + rowBytes > rowBytesMax) {
       cut();
@@ -121,13 +121,13 @@ final class MysqlPackets {
     return bytes;
   }
 
-  private LogException.Refused refused(long rowBytes) {
+  private LogException.Rejected rejected(long rowBytes) {
     String message =
         "a row takes "
             + rowBytes
             + " bytes, and the server's max_allowed_packet is "
             + (rowBytesMax + PACKET_BYTES);
-    return new LogException.Refused(message, new SQLException(message));
+    return new LogException.Rejected(message, new SQLException(message));
   }
 
   private void close() {

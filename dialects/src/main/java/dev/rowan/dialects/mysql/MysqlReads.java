@@ -80,7 +80,7 @@ final class MysqlReads extends ServerReads {
     if (rows == null || !rows.contains(null)) {
       return found;
     }
-    // The missing rows are pruned, or this server hasn't applied them yet and its head is refused.
+    // The missing rows are pruned, or this server hasn't applied them yet and its head is rejected.
     lag.check(known, head(connection).head().position());
     return find(connection, ids, bytesMax);
   }

@@ -62,18 +62,18 @@ record MysqlServer(String version, Map<String, String> variables) {
   }
 
   /**
-   * Refuses servers that Rowan can't use, and warns of settings that may lose acknowledged writes.
+   * Rejects servers that Rowan can't use, and warns of settings that may lose acknowledged writes.
    *
    * @param where the endpoint, for messages
    */
   void check(String where) throws LogException.Unavailable {
     String oldest = isMariaDb() ? "10.6" : isTidb() ? "5.7" : "8.0";
     if (isOlder(version, oldest)) {
-      throw refused(
+      throw rejected(
           where + " is version " + version + "; " + oldest + " or newer is needed, of MySQL 8.0");
     }
     if (packetBytesMax() < PACKET_BYTES_MIN) {
-      throw refused(
+      throw rejected(
           where
               + " has max_allowed_packet="
               + packetBytesMax()
@@ -83,7 +83,7 @@ record MysqlServer(String version, Map<String, String> variables) {
     }
     if (MysqlSettings.isOn(variables.get("log_bin"))
         && "STATEMENT".equalsIgnoreCase(variables.get("binlog_format"))) {
-      throw refused(where + " has binlog_format=STATEMENT; ROW or MIXED is needed");
+      throw rejected(where + " has binlog_format=STATEMENT; ROW or MIXED is needed");
     }
     if (!isTidb()) {
       warnUnless("innodb_flush_log_at_trx_commit");
@@ -103,7 +103,7 @@ record MysqlServer(String version, Map<String, String> variables) {
     }
   }
 
-  private static LogException.Unavailable refused(String message) {
+  private static LogException.Unavailable rejected(String message) {
     return new LogException.Unavailable(message, new SQLException(message));
   }
 

@@ -114,7 +114,7 @@ final class MysqlSource extends ServerSource {
   }
 
   /**
-   * Retries a refused password of a file once. The file may have changed after it was read, or may
+   * Retries a rejected password of a file once. The file may have changed after it was read, or may
    * end with spaces that aren't part of the password.
    */
   private Connection login(String host) throws SQLException {
@@ -165,7 +165,7 @@ final class MysqlSource extends ServerSource {
 
   /**
    * Names the endpoint's option that the driver's message doesn't. The result has no cause, because
-   * these refusals are no outage.
+   * these rejections are no outage.
    */
   private SQLException explain(SQLException e) {
     String message = String.valueOf(e.getMessage());

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Connections to PostgreSQL. After a failover the pool may be full of connections to the old
- * primary, which work but take no writes. So one refusal renews all of them. Any thread.
+ * primary, which work but take no writes. So one rejection renews all of them. Any thread.
  */
 final class PostgresConnections extends ServerConnections {
   /** Pause between two renewals: a database may take no writes for hours. */

@@ -177,7 +177,7 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   /**
-   * Refuses a server that is too old.
+   * Rejects a server that is too old.
    *
    * @param where the endpoint, for messages
    */
@@ -310,7 +310,7 @@ public final class PostgresDatabase extends ServerDatabase {
     }
     all.putAll(properties);
     all.remove(POOLER);
-    // A pooler refuses a search path at the login. Statements name the schema instead.
+    // A pooler rejects a search path at the login. Statements name the schema instead.
     all.remove(PGProperty.CURRENT_SCHEMA.getName());
     all.putIfAbsent(PGProperty.LOGIN_TIMEOUT.getName(), loginSeconds(all));
     return all;

@@ -18,7 +18,7 @@ final class PostgresErrors implements ServerErrors {
   private static final String TABLE_MISSING = "42P01";
   private static final String NOT_PERMITTED = "42501";
 
-  /** The server's pg_hba.conf refuses this user, for this database at least. */
+  /** The server's pg_hba.conf rejects this user, for this database at least. */
   private static final String NOT_ADMITTED = "28000";
 
   private static final String DISK_FULL = "53100";
@@ -66,8 +66,8 @@ final class PostgresErrors implements ServerErrors {
   @Override
   public LogException translateAppend(SQLException e, String doing) {
     if (answered(e)) {
-      return refusesContent(e)
-          ? new LogException.Refused(doing + ": " + e.getMessage(), e)
+      return rejectsContent(e)
+          ? new LogException.Rejected(doing + ": " + e.getMessage(), e)
           : translate(e, doing);
     }
     return new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
@@ -77,7 +77,7 @@ final class PostgresErrors implements ServerErrors {
    * Whether the server can't hold a value: class 22, or class 54 of a table. Class 54 without a
    * table is a limit of the whole server, for example a server that needs a vacuum first.
    */
-  private static boolean refusesContent(SQLException e) {
+  private static boolean rejectsContent(SQLException e) {
     return state(e).startsWith("22") || (state(e).startsWith("54") && !table(e).isEmpty());
   }
 

@@ -60,9 +60,9 @@ final class PostgresLog extends ServerLog {
         inTurn == null ? connections.take("appending to") : inTurn,
         "appending to",
         connection -> {
-          Verdict refused = tryToAppend(connection, batch);
-          if (refused != null) {
-            refused.decide(batch);
+          Verdict rejected = tryToAppend(connection, batch);
+          if (rejected != null) {
+            rejected.decide(batch);
           }
           long position = batch.expectedPosition() + 1;
           if (others && listener.notifies()) {

@@ -22,7 +22,7 @@ final class PostgresLogin {
 
   private static final String WRONG_PASSWORD = "28P01";
 
-  /** The driver's own refusal, for example of a server without TLS. */
+  /** The driver's own rejection, for example of a server without TLS. */
   private static final String REJECTED = "08004";
 
   private final String database;
@@ -40,7 +40,7 @@ final class PostgresLogin {
   }
 
   /**
-   * Retries a refused password of a file once. The file may have changed after it was read, or its
+   * Retries a rejected password of a file once. The file may have changed after it was read, or its
    * line may end with spaces that aren't part of the password.
    */
   Connection at(PostgresHost host, @Nullable InetAddress address) throws SQLException {

@@ -58,13 +58,13 @@ final class Ownership {
    * The result of a look.
    *
    * @param version of the store; 0 if there is none
-   * @param refusal why Rowan must not use or create the wanted tables; null if it may
+   * @param rejection why Rowan must not use or create the wanted tables; null if it may
    */
-  record Finding(int version, @Nullable String refusal) {
+  record Finding(int version, @Nullable String rejection) {
     /** Returns the store's version. */
     int check() throws LogException.Corrupt {
-      if (refusal != null) {
-        throw new LogException.Corrupt(refusal, null);
+      if (rejection != null) {
+        throw new LogException.Corrupt(rejection, null);
       }
       return version;
     }
@@ -85,12 +85,13 @@ final class Ownership {
 
   /**
    * Examines the tables of all migrations up to a version. A look takes several queries, and
-   * another instance may migrate between them. So a refusal counts once the next look confirms it.
+   * another instance may migrate between them. So a rejection counts once the next look confirms
+   * it.
    */
   static Finding examine(ServerDatabase database, Connection connection, int wanted)
       throws SQLException {
     Finding finding = new Ownership(database, connection).finding(wanted);
-    for (int look = 1; finding.refusal != null && look < LOOKS_MAX; look++) {
+    for (int look = 1; finding.rejection != null && look < LOOKS_MAX; look++) {
       Finding before = finding;
       finding = new Ownership(database, connection).finding(wanted);
       if (finding.equals(before)) {
@@ -115,7 +116,7 @@ final class Ownership {
 
   private Finding finding(int wanted) throws SQLException {
     if (version > Schema.HISTORY) {
-      // Only the newer Rowan knows its tables. The caller refuses the version.
+      // Only the newer Rowan knows its tables. The caller rejects the version.
       return new Finding(version, null);
     }
     List<String> taken = new ArrayList<>();
@@ -126,13 +127,13 @@ final class Ownership {
       }
       List<String> strangers = strangersInUse(migration);
       if (!strangers.isEmpty()) {
-        return new Finding(version, refusalOfStore(migration, strangers));
+        return new Finding(version, rejectionOfStore(migration, strangers));
       }
     }
     if (version < wanted && hasForeignRecord()) {
       taken.add(named(Schema.RECORD) + " is not Rowan's record of migrations");
     }
-    return new Finding(version, taken.isEmpty() ? null : refusalOfNames(wanted, taken));
+    return new Finding(version, taken.isEmpty() ? null : rejectionOfNames(wanted, taken));
   }
 
   /** Describes the objects that stand in the place of tables which the store should have. */
@@ -249,7 +250,7 @@ final class Ownership {
     return null;
   }
 
-  private String refusalOfNames(int wanted, List<String> taken) {
+  private String rejectionOfNames(int wanted, List<String> taken) {
     String home = "give Rowan " + database.placeOfItsOwn();
     String ways =
         version == 0
@@ -266,7 +267,7 @@ final class Ownership {
                 : "");
   }
 
-  private String refusalOfStore(int migration, List<String> strangers) {
+  private String rejectionOfStore(int migration, List<String> strangers) {
     String ways =
         migration == Schema.HISTORY
             ? "Start without --history-retention. To begin a new history, stop all instances,"

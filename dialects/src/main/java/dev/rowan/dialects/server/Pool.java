@@ -38,7 +38,6 @@ final class Pool {
 
   /** Doesn't connect yet. */
   static HikariDataSource open(DataSource source) {
-    System.setProperty(UNTESTED_MILLIS, Long.toString(UNTESTED.toMillis()));
     HikariConfig config = new HikariConfig();
     config.setPoolName("rowan-database");
     config.setDataSource(source);
@@ -47,6 +46,22 @@ final class Pool {
     config.setValidationTimeout(TEST_MAX.toMillis());
     config.setKeepaliveTime(KEEPALIVE.toMillis());
     config.setInitializationFailTimeout(-1);
-    return new HikariDataSource(config);
+    return start(config);
+  }
+
+  /**
+   * HikariCP reads this setting only from the JVM's properties, which an embedding program shares.
+   */
+  private static synchronized HikariDataSource start(HikariConfig config) {
+    String before = System.setProperty(UNTESTED_MILLIS, Long.toString(UNTESTED.toMillis()));
+    try {
+      return new HikariDataSource(config);
+    } finally {
+      if (before == null) {
+        System.clearProperty(UNTESTED_MILLIS);
+      } else {
+        System.setProperty(UNTESTED_MILLIS, before);
+      }
+    }
   }
 }

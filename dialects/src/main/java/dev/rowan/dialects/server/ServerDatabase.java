@@ -36,7 +36,7 @@ public abstract class ServerDatabase {
   private boolean hasHistory;
 
   /** Whether the store names a history whose tables aren't all Rowan's. */
-  private volatile boolean historyRefused;
+  private volatile boolean historyRejected;
 
   /**
    * @param name the endpoint as messages name it: without user and password
@@ -84,7 +84,7 @@ public abstract class ServerDatabase {
   /** Prepares a new transaction for reading kine's table. */
   protected void beginKine(Connection connection) throws SQLException {}
 
-  /** Refuses a server that the log can't use, and learns what the log needs to know of it. */
+  /** Rejects a server that the log can't use, and learns what the log needs to know of it. */
   protected abstract void check(Connection connection) throws SQLException, LogException;
 
   /** The catalog of the place that {@link #findTables} found. */
@@ -112,7 +112,7 @@ public abstract class ServerDatabase {
   /**
    * Opens the log. Creates the database and its tables if they are missing and the user may.
    *
-   * @throws LogException.Unavailable if the database cannot be reached, or refuses
+   * @throws LogException.Unavailable if the database cannot be reached, or rejects
    * @throws LogException.Corrupt if it holds tables that aren't Rowan's, or a newer Rowan's
    */
   public abstract RevisionLog openLog() throws LogException;
@@ -168,20 +168,20 @@ public abstract class ServerDatabase {
    * program's table. The log then works without the history, and touches none of its tables.
    */
   final boolean ownsHistory(Connection connection) throws SQLException {
-    if (historyRefused) {
+    if (historyRejected) {
       return false;
     }
-    String refusal = Ownership.examine(this, connection, Schema.HISTORY).refusal();
-    if (refusal != null) {
-      historyRefused = true;
-      LOG.atWarn().addKeyValue("reason", refusal).log("the store's history is not used");
+    String rejection = Ownership.examine(this, connection, Schema.HISTORY).rejection();
+    if (rejection != null) {
+      historyRejected = true;
+      LOG.atWarn().addKeyValue("reason", rejection).log("the store's history is not used");
     }
-    return refusal == null;
+    return rejection == null;
   }
 
   /**
    * Checks the names of all tables, the history's included, and creates nothing. Call it before
-   * {@link #openLog} if a history will be kept, so that a refusal leaves no new store behind.
+   * {@link #openLog} if a history will be kept, so that a rejection leaves no new store behind.
    *
    * @throws LogException.Corrupt if another program has one of the names
    */
@@ -205,7 +205,7 @@ public abstract class ServerDatabase {
   final void addHistory() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       int _ = migrate(connection, Schema.HISTORY);
-      historyRefused = false;
+      historyRejected = false;
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);
     }

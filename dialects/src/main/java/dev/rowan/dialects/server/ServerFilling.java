@@ -8,7 +8,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * A filling in one transaction, which locks nothing. If an instance starts over the log meanwhile,
- * it appends first, and the primary key of the heads refuses the whole filling.
+ * it appends first, and the primary key of the heads rejects the whole filling.
  */
 public abstract class ServerFilling implements Filling {
   protected final Connection connection;

@@ -64,7 +64,7 @@ public abstract class ServerLog implements RevisionLog {
     return true;
   }
 
-  /** Refuses a head that is older than one that was known before it was read. */
+  /** Rejects a head that is older than one that was known before it was read. */
   protected interface HeadCheck {
     void accept(Head head) throws LogException.Unavailable;
   }
@@ -268,7 +268,7 @@ public abstract class ServerLog implements RevisionLog {
     connections.call(
         "settling the history of",
         connection -> {
-          // Reading the head refuses a replica, and notes the new tables.
+          // Reading the head rejects a replica, and notes the new tables.
           var _ = reads.head(connection);
           Exclusions.begin(connection, database.sql(), without);
           return connection;
@@ -298,7 +298,7 @@ public abstract class ServerLog implements RevisionLog {
     if (!found.contains(null)) {
       return found;
     }
-    // The missing rows are pruned, or this server hasn't applied them yet and its head is refused.
+    // The missing rows are pruned, or this server hasn't applied them yet and its head is rejected.
     var _ = head();
     return connections.call("reading", read);
   }

@@ -59,7 +59,7 @@ public abstract class ServerReads {
 
     /** Begins a page of what followed a head, if the log still has that head. */
     public ChangesPage pageAfter(Head known, int rowsMax) throws LogException {
-      ChangesPage.checkHistory(known, head, tokenThere);
+      ChangesPage.checkContinues(known, head, tokenThere);
       return new ChangesPage(known, head, rowsMax, prunedRevision, forgottenPosition);
     }
   }
@@ -118,7 +118,7 @@ public abstract class ServerReads {
   /**
    * Reads what {@link dev.rowan.dialects.RevisionLog#scan} gives to a visitor.
    *
-   * @param check refuses the head before the visitor gets it
+   * @param check rejects the head before the visitor gets it
    */
   final void scan(Connection connection, long throughId, ScanVisitor visitor, HeadCheck check)
       throws SQLException, LogException {

@@ -75,7 +75,7 @@ public final class UnixSocket extends Socket {
     protected void connect(SocketAddress ignored, int millis) throws IOException {
       try {
         channel.configureBlocking(false);
-        // The kernel accepts or refuses a unix socket's connection at once.
+        // The kernel accepts or rejects a unix socket's connection at once.
         if (!channel.connect(UnixDomainSocketAddress.of(path)) && !channel.finishConnect()) {
           throw new SocketException("the server is busy");
         }

@@ -5,10 +5,10 @@ import dev.rowan.dialects.LogException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log holds where a refused batch would have been appended.
+ * What the log holds where a rejected batch would have been appended.
  *
  * @param expectedToken token at the position that the batch expects; null if the log has none, or
- *     if the server never refuses a batch that follows the head
+ *     if the server never rejects a batch that follows the head
  * @param token token at the position after it; null if the log has none
  */
 public record Verdict(@Nullable Long expectedToken, @Nullable Long token, long newestPosition) {
@@ -22,7 +22,7 @@ public record Verdict(@Nullable Long expectedToken, @Nullable Long token, long n
     return token == null && expectedToken != null && expectedToken == batch.expectedToken();
   }
 
-  /** Returns if an earlier attempt appended the batch. Otherwise throws why it was refused. */
+  /** Returns if an earlier attempt appended the batch. Otherwise throws why it was rejected. */
   public void decide(Batch batch) throws LogException {
     if (has(batch)) {
       return;

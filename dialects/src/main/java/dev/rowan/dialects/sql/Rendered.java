@@ -1,5 +1,7 @@
 package dev.rowan.dialects.sql;
 
+import java.time.Duration;
+
 /**
  * The statements that the build renders, because a server runs them before its first request or
  * without a history. {@link StatementRenderer} builds them. Each comment names the parameters in
@@ -66,4 +68,7 @@ public enum Rendered {
 
   /** Rows of one query with values: up to 96 MB, as etcd's default limit allows 1.5 MiB a row. */
   public static final int VALUE_ROWS = 64;
+
+  /** Time after its last announcement at which an instance counts as gone. */
+  public static final Duration INSTANCE_LIVES = Duration.ofSeconds(10);
 }

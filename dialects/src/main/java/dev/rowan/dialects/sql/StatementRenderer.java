@@ -19,7 +19,6 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.val;
 
-import dev.rowan.dialects.RevisionLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -136,7 +135,7 @@ public final class StatementRenderer {
       case LIVE_INSTANCES ->
           select(INSTANCE.ID, INSTANCE.MEMBER_ID, INSTANCE.NAME, INSTANCE.CLIENT_URLS)
               .from(INSTANCE)
-              .where(INSTANCE.ID.eq(number()).or(INSTANCE.SEEN.gt(ago(RevisionLog.INSTANCE_LIVES))))
+              .where(INSTANCE.ID.eq(number()).or(INSTANCE.SEEN.gt(ago(Rendered.INSTANCE_LIVES))))
               .orderBy(INSTANCE.JOINED, INSTANCE.ID);
       case LEAVE -> deleteFrom(INSTANCE).where(INSTANCE.ID.eq(number()));
 

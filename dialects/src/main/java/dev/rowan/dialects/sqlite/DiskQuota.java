@@ -13,7 +13,7 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /**
- * Finds out whether a file system's quota refused a write. SQLite reports a full disk by a code of
+ * Finds out whether a file system's quota rejected a write. SQLite reports a full disk by a code of
  * its own, but a quota (EDQUOT) like any other disk error.
  */
 final class DiskQuota {
@@ -34,7 +34,7 @@ final class DiskQuota {
    * Whether a quota made a statement fail. Writes a test file in the same folder to find out. A
    * write fails before the end of its commit, so nothing was committed.
    */
-  static boolean refused(SQLException e, Path database) {
+  static boolean rejected(SQLException e, Path database) {
     boolean write =
         e instanceof SQLiteException error
             && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_WRITE;

@@ -47,7 +47,7 @@ final class FileOwner {
   private FileOwner() {}
 
   /**
-   * Refuses the files of other programs. The process must not have the database open, because
+   * Rejects the files of other programs. The process must not have the database open, because
    * closing any channel of a file releases the process's POSIX locks on it.
    *
    * @return whether the database is missing, or its creation may be incomplete
@@ -79,7 +79,7 @@ final class FileOwner {
     return journal;
   }
 
-  /** Refuses another program's file in the place of the lock file, before the lock is taken. */
+  /** Rejects another program's file in the place of the lock file, before the lock is taken. */
   static void checkLockFile(Path database) throws LogException.Corrupt, IOException {
     checkNeighbour(database, FileLock.SUFFIX, LOCK);
   }
@@ -95,7 +95,7 @@ final class FileOwner {
     }
   }
 
-  /** Refuses a store without a history in which another program has taken one of its names. */
+  /** Rejects a store without a history in which another program has taken one of its names. */
   static void checkNamesOfHistory(Path database, Statement statement)
       throws SQLException, LogException.Corrupt {
     List<String> taken = new ArrayList<>();
@@ -118,7 +118,7 @@ final class FileOwner {
     }
   }
 
-  /** Refuses a file that Rowan or SQLite would overwrite or delete. Returns whether it exists. */
+  /** Rejects a file that Rowan or SQLite would overwrite or delete. Returns whether it exists. */
   private static boolean checkNeighbour(Path database, String suffix, Pattern own)
       throws LogException.Corrupt, IOException {
     Path file = database.resolveSibling(database.getFileName() + suffix);

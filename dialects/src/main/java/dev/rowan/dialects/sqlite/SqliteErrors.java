@@ -35,7 +35,7 @@ final class SqliteErrors {
    * @param database the file, to find out whether a quota is the reason
    */
   static LogException translateWrite(SQLException e, String doing, Path database) {
-    return DiskQuota.refused(e, database)
+    return DiskQuota.rejected(e, database)
         ? new LogException.Full(doing + ": the quota of the file system is exceeded", e)
         : translate(e, doing);
   }

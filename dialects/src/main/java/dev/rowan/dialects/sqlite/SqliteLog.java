@@ -284,9 +284,9 @@ public final class SqliteLog implements RevisionLog {
       e.addSuppressed(reading);
       throw new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
     }
-    LogException refused = SqliteErrors.translateWrite(e, doing, file.path());
-    if (refused instanceof LogException.Full || !SqliteErrors.io(e)) {
-      throw refused;
+    LogException rejected = SqliteErrors.translateWrite(e, doing, file.path());
+    if (rejected instanceof LogException.Full || !SqliteErrors.io(e)) {
+      throw rejected;
     }
     throw new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
   }

@@ -130,7 +130,7 @@ final class EndpointTest {
   }
 
   @Test
-  void certificateWithoutItsKeyIsRefused(@TempDir Path folder) throws Exception {
+  void certificateWithoutItsKeyIsRejected(@TempDir Path folder) throws Exception {
     Path certificate = Files.createFile(folder.resolve("c.pem"));
 
     assertThatThrownBy(() -> Endpoint.parse("mysql://h/db?sslcert=" + certificate, DATA))
@@ -204,7 +204,7 @@ final class EndpointTest {
     "postgres://h/db?pooler=maybe, pooler=maybe",
     "postgres://u:p@h/db?password_file=/run/password, leave one out",
   })
-  void whatIsNotServedIsRefusedByName(String endpoint, String name) {
+  void whatIsNotServedIsRejectedByName(String endpoint, String name) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(name);
@@ -250,7 +250,7 @@ final class EndpointTest {
         "mysql://h/db?user=u&password=p@s3cret(x)&y=z",
         "mysql://u:p@s3cret:x@y:z/db",
       })
-  void refusalsHoldNoPieceOfAPassword(String endpoint) {
+  void rejectionsHoldNoPieceOfAPassword(String endpoint) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret");
@@ -311,7 +311,7 @@ final class EndpointTest {
   }
 
   @Test
-  void keyOfAnotherCertificateIsRefused(@TempDir Path folder) throws Exception {
+  void keyOfAnotherCertificateIsRejected(@TempDir Path folder) throws Exception {
     CertificateBuilder builder =
         new CertificateBuilder().ecp256().subject("CN=c").setIsCertificateAuthority(true);
     Path certificate =

@@ -109,7 +109,7 @@ final class LibpqTest {
         "?sslfactory=org.postgresql.ssl.NonValidatingFactory|PGSSLMODE=verify-full|PGSSLMODE",
         "?sslfactory=a.B&sslmode=require|PGSSLROOTCERT=/dev/null|PGSSLROOTCERT",
       })
-  void variableThatCannotBeHonouredIsRefused(String query, String variables, String named) {
+  void variableThatCannotBeHonouredIsRejected(String query, String variables, String named) {
     assertThatThrownBy(() -> parse("postgres://h/d" + query, variables))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(named);

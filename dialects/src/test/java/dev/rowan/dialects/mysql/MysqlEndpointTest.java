@@ -101,7 +101,7 @@ final class MysqlEndpointTest {
     "sslMode=REQUIRED&ssl-ca=CA, certif",
     "tls=skip-verify&serverSslCert=CA, certif"
   })
-  void optionThatTheServerDoesNotMeetIsRefused(String query, String reason) throws Exception {
+  void optionThatTheServerDoesNotMeetIsRejected(String query, String reason) throws Exception {
     String other =
         new CertificateBuilder()
             .ecp256()

@@ -29,7 +29,7 @@ final class MysqlErrorsTest {
   /** 1205 is a timeout for a lock, after which an immediate retry makes no sense. */
   @ParameterizedTest
   @ValueSource(ints = {1205, 1040, 1041, 1203, 4151})
-  void whatTheServerRefusesWasNotAppended(int code) {
+  void whatTheServerRejectsWasNotAppended(int code) {
     assertThat(ERRORS.isRetryable(said(code))).isFalse();
     assertThat(ERRORS.translateAppend(said(code), "appending"))
         .isInstanceOf(LogException.Unavailable.class);

@@ -224,6 +224,8 @@ final class MysqlLogTest extends ServerLogContract {
   /** The server's own statistics depend on the number of rows, and follow some seconds later. */
   @Test
   void sizeFollowsBytes() throws Exception {
+    // An update by the server between two of Rowan's own would count some rows twice.
+    execute(database, "ALTER TABLE log STATS_AUTO_RECALC = 0");
     List<LogRow> small = new ArrayList<>();
     for (int i = 0; i < 5_000; i++) {
       small.add(batches.put("small" + i, "1"));
@@ -253,7 +255,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void certificateOfNobodyKnownIsRefusedWhereItIsVerified() {
+  void certificateOfNobodyKnownIsRejectedWhereItIsVerified() {
     Map<String, String> login = new HashMap<>(Server.login());
     login.put("sslMode", "verify-full");
 

@@ -42,10 +42,10 @@ final class MysqlOwnershipTest extends OwnershipContract {
   void emptyTableWithRowansColumnsIsNotTakenOver() throws Exception {
     open();
     execute("CREATE TABLE history_value (id bigint PRIMARY KEY, value longblob NOT NULL)");
-    assertRefused(this::keepHistory, "the table history_value has Rowan's columns");
+    assertRejected(this::keepHistory, "the table history_value has Rowan's columns");
 
     execute("CREATE TABLE moment (revision bigint PRIMARY KEY, time_ms bigint NOT NULL)");
-    assertRefused(this::keepHistory, "the table moment is not Rowan's (it lacks the index");
+    assertRejected(this::keepHistory, "the table moment is not Rowan's (it lacks the index");
   }
 
   /** The server commits each statement of a migration by itself. */

@@ -43,7 +43,7 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void serverThatTakesTooLittleAtOnceIsRefused() {
+  void serverThatTakesTooLittleAtOnceIsRejected() {
     try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=1M")) {
       assertThatThrownBy(() -> open(server))
           .isInstanceOf(LogException.Unavailable.class)
@@ -52,18 +52,18 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void rowThatIsLargerThanAPacketIsRefusedAndTheNextBatchIsAppended() throws Exception {
+  void rowThatIsLargerThanAPacketIsRejectedAndTheNextBatchIsAppended() throws Exception {
     try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=4M");
         RevisionLog log = open(server)) {
       Batches batches = new Batches(log.head());
-      Batch refused = batches.next(batches.put("a", "1".repeat(5 << 20)));
+      Batch rejected = batches.next(batches.put("a", "1".repeat(5 << 20)));
 
-      ServerLogContract.assertRefusedAlone(log, refused, "max_allowed_packet");
+      ServerLogContract.assertRejectedAlone(log, rejected, "max_allowed_packet");
     }
   }
 
   @Test
-  void binaryLogOfStatementsIsRefused() {
+  void binaryLogOfStatementsIsRejected() {
     try (MariaDbServer server =
         MariaDbServer.start("--log-bin", "--server-id=1", "--binlog-format=STATEMENT")) {
       assertThatThrownBy(() -> open(server))

@@ -35,7 +35,7 @@ final class MysqlServerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"5.7.44", "10.5.28-MariaDB"})
-  void olderOnesAreRefusedByTheirVersion(String version) {
+  void olderOnesAreRejectedByTheirVersion(String version) {
     assertThatThrownBy(() -> new MysqlServer(version, VARIABLES).check("mysql://h/db"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining(version);
@@ -52,7 +52,7 @@ final class MysqlServerTest {
   }
 
   @Test
-  void outcomeIsUnknownOnlyWhereTheServerDidNotRefuse() {
+  void outcomeIsUnknownOnlyWhereTheServerDidNotReject() {
     SQLException killed = new SQLException("killed", "70100", 1927);
     SQLException gone = new SQLException("gone", "08000", 0);
     SQLException deadlock = new SQLException("deadlock", "40001", 1213);

@@ -68,7 +68,7 @@ final class PostgresEndpointTest {
     "PGCHANNELBINDING, require",
     "PGREQUIREAUTH, scram-sha-256"
   })
-  void serverWithoutTheProtectionIsRefused(String variable, String value) {
+  void serverWithoutTheProtectionIsRejected(String variable, String value) {
     assertThatThrownBy(() -> parse(SERVER + "postgres", Map.of(variable, value)).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
         .hasMessageContaining(variable);
@@ -98,7 +98,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void settingThatTheServerLacksIsRefused() {
+  void settingThatTheServerLacksIsRejected() {
     assertThatThrownBy(() -> parse(SERVER + "postgres?lock_timout=1", Map.of()).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
         .hasMessageContaining("lock_timout");

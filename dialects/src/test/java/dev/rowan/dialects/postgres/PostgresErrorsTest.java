@@ -39,7 +39,7 @@ final class PostgresErrorsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"53300", "57014", "55P03", "55000", "25P02"})
-  void whatTheServerRefusesWasNotAppended(String state) {
+  void whatTheServerRejectsWasNotAppended(String state) {
     assertThat(ERRORS.isRetryable(said(state))).isFalse();
     assertThat(ERRORS.translateAppend(said(state), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
@@ -94,7 +94,7 @@ final class PostgresErrorsTest {
   }
 
   @Test
-  void serversBefore13AreRefused() {
+  void serversBefore13AreRejected() {
     assertThatCode(() -> PostgresDatabase.checkVersion(13, "postgres://h/db"))
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> PostgresDatabase.checkVersion(12, "postgres://h/db"))
@@ -123,11 +123,11 @@ final class PostgresErrorsTest {
   }
 
   @Test
-  void valuesThatTheServerCannotHoldAreRefused() {
+  void valuesThatTheServerCannotHoldAreRejected() {
     assertThat(ERRORS.translateAppend(said("22021"), "appending"))
-        .isInstanceOf(LogException.Refused.class);
+        .isInstanceOf(LogException.Rejected.class);
     assertThat(ERRORS.translateAppend(said("ERROR\0tmeta", "54000"), "appending"))
-        .isInstanceOf(LogException.Refused.class);
+        .isInstanceOf(LogException.Rejected.class);
     assertThat(ERRORS.translateAppend(said("54000"), "appending"))
         .as("the server takes no more transactions before it is vacuumed")
         .isInstanceOf(LogException.Unavailable.class);

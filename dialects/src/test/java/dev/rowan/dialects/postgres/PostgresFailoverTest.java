@@ -43,7 +43,7 @@ final class PostgresFailoverTest {
   }
 
   /**
-   * The pool is full of connections to a server that refuses writes, for example because DNS
+   * The pool is full of connections to a server that rejects writes, for example because DNS
    * changed late.
    */
   @Test

@@ -25,13 +25,13 @@ final class PostgresOwnershipTest extends OwnershipContract {
   @Test
   void indexesSequencesAndTypesTakeNamesToo() throws Exception {
     execute("CREATE TABLE theirs (x int); CREATE INDEX meta_position ON theirs (x)");
-    assertRefused(this::open, "the index meta_position");
+    assertRejected(this::open, "the index meta_position");
 
     execute("DROP TABLE theirs; CREATE SEQUENCE head");
-    assertRefused(this::open, "the sequence head");
+    assertRejected(this::open, "the sequence head");
 
     execute("DROP SEQUENCE head; CREATE TYPE moment AS ENUM ('now')");
-    assertRefused(database()::checkNamesWithHistory, "the type moment");
+    assertRejected(database()::checkNamesWithHistory, "the type moment");
   }
 
   /** The migration drops the history's tables by names without a schema. */
@@ -44,7 +44,7 @@ final class PostgresOwnershipTest extends OwnershipContract {
     keepHistory();
     execute(FORGET_HISTORY + "; DROP TABLE public.history");
 
-    assertRefused(this::keepHistory, "the table history_state");
+    assertRejected(this::keepHistory, "the table history_state");
 
     assertThat(rows("app.history")).containsExactly("1");
   }

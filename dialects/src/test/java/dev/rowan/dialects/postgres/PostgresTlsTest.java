@@ -130,7 +130,7 @@ final class PostgresTlsTest {
     "PGSSLCERT=@client.crt PGSSLKEY=@client.key PGSSLPASSWORD=wr0ng, PGSSLPASSWORD does not",
     "PGSSLCERT=@client.crt PGSSLKEY=@client.key, set sslpassword",
   })
-  void serverOrKeyThatFailsACheckIsRefused(String variables, String reason) {
+  void serverOrKeyThatFailsACheckIsRejected(String variables, String reason) {
     assertThatThrownBy(() -> session("localhost", variables))
         .hasMessageContaining(reason)
         .hasMessageNotContaining("wr0ng");

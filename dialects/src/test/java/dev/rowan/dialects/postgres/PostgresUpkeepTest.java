@@ -42,13 +42,13 @@ final class PostgresUpkeepTest {
 
   /** For example a long user name, which is in an index. */
   @Test
-  void rowThatTheServerCannotHoldIsRefusedAndTheNextBatchIsAppended() throws Exception {
+  void rowThatTheServerCannotHoldIsRejectedAndTheNextBatchIsAppended() throws Exception {
     byte[] id = new byte[8_000];
     new Random(1).nextBytes(id);
-    Batch refused =
+    Batch rejected =
         batches.withMeta(new MetaRow("user", ByteString.copyFrom(id), ByteString.EMPTY));
 
-    ServerLogContract.assertRefusedAlone(log, refused, "index row size");
+    ServerLogContract.assertRejectedAlone(log, rejected, "index row size");
   }
 
   @Test

@@ -95,7 +95,7 @@ public abstract class OwnershipContract {
     return rows;
   }
 
-  protected final void assertRefused(ThrowingCallable call, String naming) throws SQLException {
+  protected final void assertRejected(ThrowingCallable call, String naming) throws SQLException {
     Map<String, List<String>> before = content();
 
     assertThatThrownBy(call).isInstanceOf(LogException.Corrupt.class).hasMessageContaining(naming);
@@ -104,36 +104,36 @@ public abstract class OwnershipContract {
   }
 
   /** Gives each name to an empty table, a table with a row, and a view. */
-  private void assertEachRefused(List<String> names, ThrowingCallable call) throws SQLException {
+  private void assertEachRejected(List<String> names, ThrowingCallable call) throws SQLException {
     for (String name : names) {
       execute("CREATE TABLE " + name + " (id bigint PRIMARY KEY, schema_version int)");
-      assertRefused(call, "the table " + name + " is not Rowan's");
+      assertRejected(call, "the table " + name + " is not Rowan's");
       execute("INSERT INTO " + name + " VALUES (1, 1)");
-      assertRefused(call, "the table " + name + " is not Rowan's");
+      assertRejected(call, "the table " + name + " is not Rowan's");
       execute(
           "ALTER TABLE %1$s RENAME TO theirs; CREATE VIEW %1$s AS SELECT * FROM theirs"
               .formatted(name));
-      assertRefused(call, "the view " + name + " is not Rowan's");
+      assertRejected(call, "the view " + name + " is not Rowan's");
       execute("DROP VIEW " + name + "; DROP TABLE theirs");
     }
   }
 
   @Test
-  void takenNameIsRefusedBeforeAnythingIsCreated() throws Exception {
-    assertEachRefused(LOG_NAMES, this::open);
-    assertEachRefused(HISTORY_NAMES, database()::checkNamesWithHistory);
+  void takenNameIsRejectedBeforeAnythingIsCreated() throws Exception {
+    assertEachRejected(LOG_NAMES, this::open);
+    assertEachRejected(HISTORY_NAMES, database()::checkNamesWithHistory);
   }
 
   @Test
-  void takenNameOfTheHistoryRefusesOnlyTheHistory() throws Exception {
+  void takenNameOfTheHistoryRejectsOnlyTheHistory() throws Exception {
     try (RevisionLog log = database().openLog()) {
-      assertEachRefused(HISTORY_NAMES, () -> log.keepHistory(List.of()));
+      assertEachRejected(HISTORY_NAMES, () -> log.keepHistory(List.of()));
     }
     for (String name : HISTORY_NAMES) {
       execute("CREATE TABLE %1$s (x int); INSERT INTO %1$s VALUES (1)".formatted(name));
     }
 
-    assertRefused(this::keepHistory, "the table history_state is not Rowan's");
+    assertRejected(this::keepHistory, "the table history_state is not Rowan's");
     open();
   }
 
@@ -143,20 +143,20 @@ public abstract class OwnershipContract {
     execute(FORGET_HISTORY);
     execute("DROP TABLE history_value, history_state, moment");
     execute("INSERT INTO history VALUES (1, 'theirs', 1, 1, 1, 1, 1)");
-    assertRefused(this::keepHistory, "the table history has Rowan's columns");
+    assertRejected(this::keepHistory, "the table history has Rowan's columns");
 
     execute("DROP TABLE history, head, meta, instance, store, rowan_schema_history");
-    assertRefused(this::open, "the table log has Rowan's columns");
+    assertRejected(this::open, "the table log has Rowan's columns");
   }
 
   @Test
   void recordsOfOtherProgramsMigrationsStay() throws Exception {
     open();
     execute("DROP TABLE log, head, meta, instance, store");
-    assertRefused(this::open, "records migration 1, but the table store doesn't");
+    assertRejected(this::open, "records migration 1, but the table store doesn't");
 
     execute("UPDATE rowan_schema_history SET script = 'V1__invoices.sql'");
-    assertRefused(this::open, "the table rowan_schema_history is not Rowan's");
+    assertRejected(this::open, "the table rowan_schema_history is not Rowan's");
 
     execute(
         "CREATE TABLE flyway_schema_history AS SELECT * FROM rowan_schema_history;"
@@ -167,11 +167,11 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void strangerAmongTheLogsTablesIsRefused() throws Exception {
+  void strangerAmongTheLogsTablesIsRejected() throws Exception {
     open();
     execute("DROP TABLE instance; CREATE TABLE instance (id bigint PRIMARY KEY, seen date)");
 
-    assertRefused(this::open, "the table instance is not Rowan's");
+    assertRejected(this::open, "the table instance is not Rowan's");
   }
 
   /** An older Rowan took the table over: before this instance started, or while it ran. */
@@ -194,7 +194,7 @@ public abstract class OwnershipContract {
         }
       }
     }
-    assertRefused(this::keepHistory, "the table moment is not Rowan's");
+    assertRejected(this::keepHistory, "the table moment is not Rowan's");
 
     // As the message advises.
     execute(

@@ -59,7 +59,7 @@ final class PasswordFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", "\r\n"})
-  void emptyFileIsRefused(String content) throws IOException {
+  void emptyFileIsRejected(String content) throws IOException {
     Files.writeString(path, content);
 
     assertThatThrownBy(file::read).hasMessage("password_file=" + path + " is empty");

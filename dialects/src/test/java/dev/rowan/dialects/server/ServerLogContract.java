@@ -113,10 +113,10 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   }
 
   /** Appends a batch that the server can't hold, and then another one. */
-  public static void assertRefusedAlone(RevisionLog log, Batch refused, String why)
+  public static void assertRejectedAlone(RevisionLog log, Batch rejected, String why)
       throws LogException {
-    assertThatThrownBy(() -> log.append(refused))
-        .isInstanceOf(LogException.Refused.class)
+    assertThatThrownBy(() -> log.append(rejected))
+        .isInstanceOf(LogException.Rejected.class)
         .hasMessageContaining(why);
 
     Batches batches = new Batches(log.head());
@@ -238,7 +238,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   }
 
   @Test
-  void fillingIsRefusedIfAnInstanceWasFaster() throws Exception {
+  void fillingIsRejectedIfAnInstanceWasFaster() throws Exception {
     LogRow row = batches.put("a", "1");
     try (RevisionLog other = open();
         Filling filling = log.fill()) {
@@ -253,7 +253,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   }
 
   @Test
-  void storeOfANewerRowanIsRefused() throws Exception {
+  void storeOfANewerRowanIsRejected() throws Exception {
     log.close();
     execute(database, "UPDATE store SET schema_version = 7");
 

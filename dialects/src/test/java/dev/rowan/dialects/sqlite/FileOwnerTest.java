@@ -33,7 +33,7 @@ final class FileOwnerTest {
     }
   }
 
-  private void assertRefused(String naming) {
+  private void assertRejected(String naming) {
     String[] before = folder.toFile().list();
 
     assertThatThrownBy(() -> SqliteLog.open(file(), true))
@@ -47,12 +47,12 @@ final class FileOwnerTest {
   @ValueSource(strings = {"rowan.db.lock", "rowan.db-journal", "rowan.db-wal", "rowan.db-shm"})
   void strangersFileOrLinkNextToANewStoreStays(String name) throws Exception {
     Path theirs = Files.writeString(folder.resolve(name), "theirs");
-    assertRefused(name + " is not Rowan's");
+    assertRejected(name + " is not Rowan's");
     assertThat(theirs).hasContent("theirs");
 
     Path target = Files.writeString(Files.move(theirs, folder.resolve("pid")), "1\n");
     Files.createSymbolicLink(theirs, target);
-    assertRefused(name + " is not Rowan's");
+    assertRejected(name + " is not Rowan's");
     assertThat(target).hasContent("1");
   }
 
@@ -72,7 +72,7 @@ final class FileOwnerTest {
   void nothingIsLeftNextToAStrangersDatabase() throws Exception {
     execute("PRAGMA journal_mode = WAL; CREATE TABLE log (x)");
 
-    assertRefused("another program");
+    assertRejected("another program");
     assertThat(SqliteKine.revision(file())).isZero();
 
     assertThat(folder.toFile().list()).containsExactly("rowan.db");
@@ -82,7 +82,7 @@ final class FileOwnerTest {
   void folderIsNoDatabase() throws Exception {
     Files.createDirectory(file());
 
-    assertRefused("is not a regular file");
+    assertRejected("is not a regular file");
   }
 
   /** Reading a file releases the process's locks on it. The kernel lists the locks. */
@@ -99,7 +99,7 @@ final class FileOwnerTest {
   }
 
   @Test
-  void strangersTableInTheStoresFileRefusesOnlyTheHistory() throws Exception {
+  void strangersTableInTheStoresFileRejectsOnlyTheHistory() throws Exception {
     SqliteLog.open(file(), true).close();
     execute("CREATE TABLE Moment (x)");
 

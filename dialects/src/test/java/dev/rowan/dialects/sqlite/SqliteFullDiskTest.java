@@ -43,10 +43,10 @@ final class SqliteFullDiskTest {
 
   @Test
   void fullDiskIsReportedAndOverWhenThereIsSpace() throws Exception {
-    refusesWhatFindsNoRoom(folder, 3 << 20);
+    rejectsWhatFindsNoRoom(folder, 3 << 20);
   }
 
-  private static void refusesWhatFindsNoRoom(Path folder, int ballastBytes) throws Exception {
+  private static void rejectsWhatFindsNoRoom(Path folder, int ballastBytes) throws Exception {
     try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       Path ballast = Files.write(folder.resolve("ballast"), new byte[ballastBytes]);
@@ -132,7 +132,7 @@ final class SqliteFullDiskTest {
       btrfs("/bin/btrfs", "quota", "enable", mounted.toString());
       btrfs("/bin/btrfs", "qgroup", "limit", "8M", mounted.toString());
 
-      refusesWhatFindsNoRoom(mounted, 15 << 19);
+      rejectsWhatFindsNoRoom(mounted, 15 << 19);
     } finally {
       Exec.output("umount", mounted.toString());
     }

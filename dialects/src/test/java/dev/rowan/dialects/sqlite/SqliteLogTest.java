@@ -75,7 +75,7 @@ final class SqliteLogTest extends FillingContract {
   }
 
   @Test
-  void secondOpenIsRefusedByNameAndPid() throws IOException {
+  void secondOpenIsRejectedByNameAndPid() throws IOException {
     Path alias = folder.resolve("alias.db");
     Files.createSymbolicLink(alias, file());
 
@@ -247,7 +247,7 @@ final class SqliteLogTest extends FillingContract {
   }
 
   @Test
-  void fileThatIsNoDatabaseIsRefused() throws Exception {
+  void fileThatIsNoDatabaseIsRejected() throws Exception {
     Path text = Files.writeString(folder.resolve("text.db"), "x".repeat(5000));
 
     assertThatThrownBy(() -> SqliteLog.open(text, true))
@@ -256,7 +256,7 @@ final class SqliteLogTest extends FillingContract {
   }
 
   @Test
-  void fileOfANewerRowanIsRefused() throws Exception {
+  void fileOfANewerRowanIsRejected() throws Exception {
     log.close();
     execute(file(), "PRAGMA user_version = 7");
 

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every parser must do with any input: read it, or refuse it with a documented error, in time
+ * What every parser must do with any input: read it, or reject it with a documented error, in time
  * and memory in proportion to the input's size. Jazzer makes the inputs from the samples.
  *
  * <ul>
@@ -63,7 +63,7 @@ public abstract class FuzzContract {
   }
 
   @Test
-  void everyInputIsReadOrRefused() throws Exception {
+  void everyInputIsReadOrRejected() throws Exception {
     JazzerRun jazzer = new JazzerRun(this, HANGING);
     String input = System.getProperty("rowan.fuzz.input");
     if (input == null) {

@@ -11,7 +11,7 @@ public interface DatabaseServer extends AutoCloseable {
   /** Cuts every connection to databases that {@link #newDatabase} named. */
   void cutConnections();
 
-  /** Refuses new connections to databases that {@link #newDatabase} named, and cuts the others. */
+  /** Rejects new connections to databases that {@link #newDatabase} named, and cuts the others. */
   void refuseConnections();
 
   /** Takes connections again. */

@@ -13,7 +13,7 @@ import org.tukaani.xz.XZInputStream;
  * PostgreSQL's programs for this platform, and an empty data folder. Both are made once on each
  * machine. Any thread.
  *
- * <p>PostgreSQL refuses to run as root. If the tests run as root, it runs as {@code nobody}.
+ * <p>PostgreSQL rejects to run as root. If the tests run as root, it runs as {@code nobody}.
  */
 final class PostgresPrograms {
   private static final boolean ROOT = System.getProperty("user.name").equals("root");

@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
 
 /**
  * CL-1 to CL-6, C-7, M-1 and X-6: what one server says of itself, compared by its shape, and which
- * members it refuses. Not compared, as docs/compatibility.md has it: peer URLs, and members that
+ * members it rejects. Not compared, as docs/compatibility.md has it: peer URLs, and members that
  * etcd takes in.
  */
 public final class ClusterCases {

@@ -68,7 +68,7 @@ public final class QuotaCases {
     return put(key, "").setValue(noise(seed)).build();
   }
 
-  /** Puts until it is refused, and writes down how. */
+  /** Puts until it is rejected, and writes down how. */
   private static void fill(Side s) {
     for (int i = 0; i < PUTS_MAX; i++) {
       try {
@@ -88,10 +88,10 @@ public final class QuotaCases {
     fill(s);
     alarms(s);
     s.note("errors", Integer.toString(status(s).getErrorsCount()));
-    refused(s);
+    rejected(s);
     allowed(s);
     makeRoom(s);
-    refused(s);
+    rejected(s);
     disarm(s);
     alarms(s);
     outcome(s, "put", () -> s.unary(KVGrpc.getPutMethod(), put("a", "3").build()));
@@ -100,8 +100,8 @@ public final class QuotaCases {
     alarms(s);
   }
 
-  /** What is refused, whatever room there is: the alarm is raised. */
-  private static void refused(Side s) {
+  /** What is rejected, whatever room there is: the alarm is raised. */
+  private static void rejected(Side s) {
     outcome(s, "put", () -> s.unary(KVGrpc.getPutMethod(), put("a", "2").build()));
     outcome(s, "lease", () -> s.unary(LeaseGrpc.getLeaseGrantMethod(), lease(8)));
     TxnRequest txn = txn().addFailure(op(put("a", "2"))).build();
@@ -137,7 +137,7 @@ public final class QuotaCases {
     }
   }
 
-  /** A request that alone exceeds the quota is refused before anything else is looked at. */
+  /** A request that alone exceeds the quota is rejected before anything else is looked at. */
   private static void costs(Side s) {
     RequestOp[] twenty = new RequestOp[20];
     for (int i = 0; i < twenty.length; i++) {

@@ -22,14 +22,14 @@ public final class RangeStreamCases {
   /** The cases. */
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-20 a stream has no custom order and no filters", RangeStreamCases::refused),
+        new Case("KV-20 a stream has no custom order and no filters", RangeStreamCases::rejected),
         new Case("KV-21 KV-22 small streams", RangeStreamCases::small),
         new Case("KV-21 KV-22 streams in chunks", RangeStreamCases::chunks),
         new Case("KV-21 chunks shrink with large values", RangeStreamCases::large),
         new Case("KV-22 streams at a revision, past, compacted, future", RangeStreamCases::revs));
   }
 
-  private static void refused(Side s) {
+  private static void rejected(Side s) {
     s.put(put("a", "1"));
     s.rangeStream(RangeRequest.newBuilder());
     s.rangeStream(all().setSortOrder(SortOrder.DESCEND));

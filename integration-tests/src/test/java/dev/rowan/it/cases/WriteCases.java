@@ -28,7 +28,7 @@ public final class WriteCases {
         new Case("KV-32 a put returns what was before and moves its lease", WriteCases::previous),
         new Case("KV-33 an equal put is a change", WriteCases::equalPut),
         new Case("KV-40 a delete returns what it deleted", WriteCases::deletes),
-        new Case("KV-60 a compaction of the past or the future is refused", WriteCases::refused),
+        new Case("KV-60 a compaction of the past or the future is refused", WriteCases::rejected),
         new Case("KV-61 a compaction is visible at once", WriteCases::compaction),
         new Case("KV-62 what a compaction keeps", WriteCases::kept));
   }
@@ -112,7 +112,7 @@ public final class WriteCases {
     s.range(all().setRevision(s.rev(5)));
   }
 
-  private static void refused(Side s) {
+  private static void rejected(Side s) {
     s.putAll("a", "b", "c");
     s.compact(s.rev(4));
     s.compact(Long.MAX_VALUE);

@@ -59,11 +59,11 @@ final class ChartIT {
         "service.port=70000 | port | maximum",
         "image.digest=latest | digest | pattern",
       })
-  void whatTheSchemaDoesNotKnowIsRefused(String set, String name, String expected) {
-    Program refused = Chart.template(DATABASE, set);
+  void whatTheSchemaDoesNotKnowIsRejected(String set, String name, String expected) {
+    Program rejected = Chart.template(DATABASE, set);
 
-    assertThat(refused.status()).as(refused.output()).isNotZero();
-    assertThat(refused.output()).contains(name, expected);
+    assertThat(rejected.status()).as(rejected.output()).isNotZero();
+    assertThat(rejected.output()).contains(name, expected);
   }
 
   @ParameterizedTest
@@ -83,10 +83,10 @@ final class ChartIT {
         "extraArgs[0]=--force-new-cluster | extraArgs has --force-new-cluster",
       })
   void valuesThatContradictEachOtherAreNamed(String set, String message) {
-    Program refused = Chart.template(DATABASE, set);
+    Program rejected = Chart.template(DATABASE, set);
 
-    assertThat(refused.status()).as(refused.output()).isNotZero();
-    assertThat(refused.output()).contains(message).containsPattern("expected|needs");
+    assertThat(rejected.status()).as(rejected.output()).isNotZero();
+    assertThat(rejected.output()).contains(message).containsPattern("expected|needs");
   }
 
   @Test
@@ -244,7 +244,7 @@ final class ChartIT {
     assertThat(types).contains("apps/v1 Deployment", "apps/v1 StatefulSet");
   }
 
-  /** What there isn't is refused, and what isn't restricted is warned of. */
+  /** What there isn't is rejected, and what isn't restricted is warned of. */
   private static void assertIsStrict(Kubernetes kubernetes) throws Exception {
     Rendered deployment = Chart.one(Chart.render(DATABASE), "Deployment");
     String wrong = deployment.text().replace("imagePullPolicy:", "imagePullPolice:");

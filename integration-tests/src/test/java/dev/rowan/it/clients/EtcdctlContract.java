@@ -219,11 +219,11 @@ abstract class EtcdctlContract {
       assertThat(ok(endpoint, "--user=alice:pw", "put", "app/a", "1")).isEqualTo("OK\n");
       assertThat(ok(endpoint, "--user=alice:pw", "get", "app/", "--prefix"))
           .isEqualTo("app/a\n1\n");
-      assertThat(refused(endpoint, "--user=alice:pw", "put", "other", "1"))
+      assertThat(rejected(endpoint, "--user=alice:pw", "put", "other", "1"))
           .contains("etcdserver: permission denied");
-      assertThat(refused(endpoint, "--user=alice:wrong", "get", "app/a"))
+      assertThat(rejected(endpoint, "--user=alice:wrong", "get", "app/a"))
           .contains("etcdserver: authentication failed, invalid user ID or password");
-      assertThat(refused(endpoint, "get", "app/a")).contains("etcdserver: user name is empty");
+      assertThat(rejected(endpoint, "get", "app/a")).contains("etcdserver: user name is empty");
       assertThat(ok(endpoint, "--user=root:secret", "user", "list")).isEqualTo("alice\nroot\n");
       assertThat(ok(endpoint, "--user=root:secret", "auth", "status"))
           .contains("Authentication Status: true");
@@ -239,7 +239,7 @@ abstract class EtcdctlContract {
     return done.output();
   }
 
-  private static String refused(String... arguments) {
+  private static String rejected(String... arguments) {
     Program done = Program.run(GoProgram.ETCDCTL, "", List.of(arguments));
     assertThat(done.status()).as(done.output()).isPositive();
     return done.output();

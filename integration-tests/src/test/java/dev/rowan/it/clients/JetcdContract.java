@@ -233,7 +233,7 @@ abstract class JetcdContract {
   }
 
   @Test
-  void compactedRevisionsAreRefused() throws Exception {
+  void compactedRevisionsAreRejected() throws Exception {
     KV kv = client.getKVClient();
     long first = await(kv.put(bytes("compacted"), bytes("1"))).getHeader().getRevision();
     long second = await(kv.put(bytes("compacted"), bytes("2"))).getHeader().getRevision();

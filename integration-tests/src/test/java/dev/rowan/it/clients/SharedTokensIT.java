@@ -104,8 +104,8 @@ final class SharedTokensIT {
     }
   }
 
-  private static void invalid(Throwable refusal) {
-    assertThat(refusal)
+  private static void invalid(Throwable rejection) {
+    assertThat(rejection)
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessage("UNAUTHENTICATED: etcdserver: invalid auth token");
   }

@@ -30,7 +30,7 @@ abstract class TlsContract {
   private static final List<String> PATIENT =
       List.of("--dial-timeout=30s", "--command-timeout=30s");
 
-  /** For what is to be refused: etcdctl tries again until its time is over. */
+  /** For what is to be rejected: etcdctl tries again until its time is over. */
   private static final List<String> IMPATIENT =
       List.of("--dial-timeout=2s", "--command-timeout=3s");
 
@@ -62,8 +62,8 @@ abstract class TlsContract {
       assertThat(etcdctl(https, ca, "member", "list").output()).contains(https);
       assertThat(etcdctl("unixs://" + secureSocket, "--insecure-skip-tls-verify", "get", "k"))
           .isEqualTo(new Program(0, "k\nv\n"));
-      assertRefused(https, "get", "k");
-      assertRefused(http.replace("http:", "https:"), ca, "get", "k");
+      assertRejected(https, "get", "k");
+      assertRejected(http.replace("http:", "https:"), ca, "get", "k");
       // etcd ends with the signal's number, Rowan with 0.
       assertThat(server.process().terminate()).isIn(0, 143);
       assertThat(socket).doesNotExist();
@@ -90,13 +90,13 @@ abstract class TlsContract {
       X509Bundle alice = authority.client("alice", "client.example");
 
       assertThat(as(url, ca, alice)).isEqualTo(new Program(0, "OK\n"));
-      assertRefused(url, "--cacert=" + ca, "put", "k", "v");
-      assertRefused(url, ca, bob);
-      assertRefused(url, ca, authority.client("carol", "foreign.example"));
-      assertRefused(url, ca, new Authority().client("mallory", "client.example"));
+      assertRejected(url, "--cacert=" + ca, "put", "k", "v");
+      assertRejected(url, ca, bob);
+      assertRejected(url, ca, authority.client("carol", "foreign.example"));
+      assertRejected(url, ca, new Authority().client("mallory", "client.example"));
 
       Files.write(list, authority.revoking(alice, bob));
-      assertRefused(url, ca, alice);
+      assertRejected(url, ca, alice);
       assertThat(server.process().isAlive()).isTrue();
     }
   }
@@ -141,9 +141,9 @@ abstract class TlsContract {
       assertDenied(as(url, ca, authority.nameless()), "permission denied");
       assertDenied(as(url, ca, authority.nameless(), "user", "list"), "user name is empty");
 
-      HttpResponse<String> refused = post(url, alice, "/v3/kv/range", "{\"key\":\"aw==\"}", "");
-      assertThat(refused.statusCode()).isEqualTo(400);
-      assertThat(refused.body())
+      HttpResponse<String> rejected = post(url, alice, "/v3/kv/range", "{\"key\":\"aw==\"}", "");
+      assertThat(rejected.statusCode()).isEqualTo(400);
+      assertThat(rejected.body())
           .isEqualTo(
               "CommonName of client sending a request against gateway will be ignored and not"
                   + " used as expected\n");
@@ -206,7 +206,7 @@ abstract class TlsContract {
 
       var next = new Authority();
       Authority.write(files, "server", next.server());
-      assertRefused(url, "--cacert=" + ca, "put", "k", "v");
+      assertRejected(url, "--cacert=" + ca, "put", "k", "v");
       String nextCa = "--cacert=" + next.writeRoot(files);
       assertThat(etcdctl(url, nextCa, "put", "k", "v").output()).isEqualTo("OK\n");
       assertThat(server.process().isAlive()).isTrue();
@@ -220,7 +220,7 @@ abstract class TlsContract {
         start("--listen-client-urls=" + url, "--advertise-client-urls=" + url, "--auto-tls")) {
       assertThat(etcdctl(url, "--insecure-skip-tls-verify", "put", "k", "v"))
           .isEqualTo(new Program(0, "OK\n"));
-      assertRefused(url, "put", "k", "v");
+      assertRejected(url, "put", "k", "v");
       Path made = made(server.folder());
       assertThat(etcdctl(url, "--cacert=" + made, "get", "k").output()).isEqualTo("k\nv\n");
 
@@ -262,11 +262,11 @@ abstract class TlsContract {
         .toArray(String[]::new);
   }
 
-  private void assertRefused(String url, Path ca, X509Bundle client) {
-    assertRefused(url, showing(ca, client, "put", "k", "v"));
+  private void assertRejected(String url, Path ca, X509Bundle client) {
+    assertRejected(url, showing(ca, client, "put", "k", "v"));
   }
 
-  private static void assertRefused(String endpoint, String... arguments) {
+  private static void assertRejected(String endpoint, String... arguments) {
     Program done = run(IMPATIENT, endpoint, arguments);
     assertThat(done.status()).as(done.output()).isNotZero();
   }

@@ -141,7 +141,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void anAddressWithoutAMomentIsRefused() {
+  void anAddressWithoutAMomentIsRejected() {
     open("keys?at=yesterday");
 
     awaitText("[role=alert]", "\"yesterday\" is neither a time nor a revision.");

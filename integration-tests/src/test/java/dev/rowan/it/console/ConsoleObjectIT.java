@@ -65,7 +65,7 @@ class ConsoleObjectIT extends OpenConsole {
 
       awaitText(".notice", "The history no longer has the value at revision 2");
       assertThat(browser.text("pre")).contains("new");
-      var _ = browser.log(); // has the refused request
+      var _ = browser.log(); // has the rejected request
     }
   }
 

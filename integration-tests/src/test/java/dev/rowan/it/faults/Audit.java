@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>a write that was acknowledged is there, whole, at its revision, and nowhere else;
- *   <li>one of unknown outcome is there whole and once, or not at all; a refused one is not;
+ *   <li>one of unknown outcome is there whole and once, or not at all; a rejected one is not;
  *   <li>every revision is one of these writes, and its condition held when it happened;
  *   <li>each event's previous value, create revision and version follow from the events before.
  * </ul>
@@ -45,11 +45,11 @@ final class Audit {
     Map<Long, Write> acknowledged = acknowledged(writes);
     Map<ByteString, Write> unknown = new HashMap<>();
     List<ByteString> unknownDeletions = new ArrayList<>();
-    Set<ByteString> refused = new HashSet<>();
+    Set<ByteString> rejected = new HashSet<>();
     for (Write write : writes) {
       switch (write.outcome()) {
         case Write.Acknowledged ignored -> {}
-        case Write.Refused ignored -> write.value().ifPresent(refused::add);
+        case Write.Rejected ignored -> write.value().ifPresent(rejected::add);
         case Write.Unknown ignored ->
             write
                 .value()
@@ -62,7 +62,7 @@ final class Audit {
       assertThat(transaction.revision()).as("the next revision").isEqualTo(next++);
       Write write = acknowledged.remove(transaction.revision());
       if (write == null) {
-        write = explain(transaction, unknown, unknownDeletions, refused);
+        write = explain(transaction, unknown, unknownDeletions, rejected);
       }
       assertThat(transaction.effects())
           .as("revision " + transaction.revision())
@@ -87,14 +87,14 @@ final class Audit {
       Transaction transaction,
       Map<ByteString, Write> unknown,
       List<ByteString> unknownDeletions,
-      Set<ByteString> refused) {
+      Set<ByteString> rejected) {
     List<Effect> effects = transaction.effects();
     Effect last = effects.getLast();
     if (last.isDeletion()) {
       assertThat(unknownDeletions.remove(last.key())).as("asked for: " + transaction).isTrue();
       return new Write(List.of(last), null, new Write.Acknowledged(transaction.revision()));
     }
-    assertThat(refused).as("refused, but there: " + transaction).doesNotContain(last.value());
+    assertThat(rejected).as("refused, but there: " + transaction).doesNotContain(last.value());
     Write write = unknown.remove(last.value());
     assertThat(write).as("written once, and by nobody else: " + transaction).isNotNull();
     return Objects.requireNonNull(write);

@@ -57,9 +57,9 @@ final class AuditTest {
   }
 
   @Test
-  void refusedWriteThatHappenedIsNoticed() {
+  void rejectedWriteThatHappenedIsNoticed() {
     assertFails(
-        List.of(put(2, "a", "1", null)), write("a", "1", new Write.Refused("a compare failed")));
+        List.of(put(2, "a", "1", null)), write("a", "1", new Write.Rejected("a compare failed")));
   }
 
   @Test

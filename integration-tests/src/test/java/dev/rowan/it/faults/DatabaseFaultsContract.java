@@ -96,7 +96,7 @@ abstract class DatabaseFaultsContract {
    * lease that nobody could renew meanwhile has not ended, though an instance leads that was idle.
    */
   @Test
-  void databaseThatRefusesConnectionsIsToldOfInTimeAndLosesNothing() {
+  void databaseThatRejectsConnectionsIsToldOfInTimeAndLosesNothing() {
     try (DatabaseServer database = startDatabase()) {
       String endpoint = database.newDatabase();
       try (Server leader = Rowan.over(endpoint);
@@ -156,7 +156,7 @@ abstract class DatabaseFaultsContract {
   }
 
   @Test
-  void readOfAHungDatabaseIsRefusedInTime() {
+  void readOfAHungDatabaseIsRejectedInTime() {
     try (DatabaseServer database = startDatabase();
         Server server = Rowan.over(database.newDatabase());
         Client client = server.client();

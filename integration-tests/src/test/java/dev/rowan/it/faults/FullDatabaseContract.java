@@ -49,7 +49,7 @@ abstract class FullDatabaseContract {
         assertThat(writes)
             .map(Write::outcome)
             .contains(
-                new Write.Refused("RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded"));
+                new Write.Rejected("RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded"));
         scene.check(writes);
         database.kill();
         database.startAgain();

@@ -78,11 +78,11 @@ final class Load implements AutoCloseable {
             return done;
           }
         }
-        case Write.Refused refused -> {
-          if (untilFailure && refused.reason().startsWith("UNAVAILABLE")) {
+        case Write.Rejected rejected -> {
+          if (untilFailure && rejected.reason().startsWith("UNAVAILABLE")) {
             return done;
           }
-          if (refused.reason().startsWith("RESOURCE_EXHAUSTED")) {
+          if (rejected.reason().startsWith("RESOURCE_EXHAUSTED")) {
             full.incrementAndGet(id);
           }
         }
@@ -115,12 +115,12 @@ final class Load implements AutoCloseable {
     awaitEach(failed::get);
   }
 
-  /** Waits until each writer has had a call refused for want of space from now on. */
+  /** Waits until each writer has had a call rejected for want of space from now on. */
   void awaitEachFull() {
     awaitEach(full::get);
   }
 
-  /** Waits until each writer has had a call fail, or refused for want of space, from now on. */
+  /** Waits until each writer has had a call fail, or rejected for want of space, from now on. */
   void awaitEachFailedOrFull() {
     awaitEach(id -> failed.get(id) + full.get(id));
   }

@@ -48,7 +48,7 @@ final class PgBouncerStartIT {
     endpoint = bouncer.endpoint(direct);
   }
 
-  /** PgBouncer refuses the search path as a parameter of the login. */
+  /** PgBouncer rejects the search path as a parameter of the login. */
   @Test
   void storeIsMadeInTheSchemaThatTheEndpointNames() throws SQLException {
     try (Server first = Rowan.over(endpoint + "?currentSchema=two");
@@ -76,13 +76,13 @@ final class PgBouncerStartIT {
       statement.execute("INSERT INTO kine (deleted) VALUES (0)");
     }
     // The first start also makes Rowan's tables, which changes the search paths.
-    assertStartIsRefused();
+    assertStartIsRejected();
     emptySearchPaths();
 
-    assertStartIsRefused();
+    assertStartIsRejected();
   }
 
-  private void assertStartIsRefused() {
+  private void assertStartIsRejected() {
     assertThatThrownBy(() -> Rowan.over(endpoint).close())
         .hasStackTraceContaining("has the data of a kine");
   }

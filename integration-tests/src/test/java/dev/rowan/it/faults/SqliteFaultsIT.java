@@ -35,7 +35,7 @@ final class SqliteFaultsIT {
   private static final int PAGE_BYTES = 4096;
 
   @Test
-  void fullDiskRefusesWritesUntilThereIsRoomAndLosesNothing() {
+  void fullDiskRejectsWritesUntilThereIsRoomAndLosesNothing() {
     try (SmallDisk disk = SmallDisk.mount();
         Server server = Rowan.over(endpoint(disk.folder()))) {
       List<Effect> written = new ArrayList<>();
@@ -59,7 +59,7 @@ final class SqliteFaultsIT {
 
   /** M-6: the snapshot's file may not take the room that the database needs. */
   @Test
-  void snapshotThatHasNoRoomIsRefusedAndWritesGoOn() throws IOException {
+  void snapshotThatHasNoRoomIsRejectedAndWritesGoOn() throws IOException {
     try (SmallDisk disk = SmallDisk.mount();
         Server server = Rowan.over(endpoint(disk.folder()));
         Client client = server.client()) {

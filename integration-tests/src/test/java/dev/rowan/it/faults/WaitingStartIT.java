@@ -61,9 +61,9 @@ final class WaitingStartIT {
     try (PostgresServer database = PostgresServer.start()) {
       String endpoint = database.newDatabase();
       database.execute("CREATE ROLE nobody NOLOGIN");
-      try (ServerProcess refused = Rowan.launch(endpoint.replace("postgres@", "nobody@"))) {
-        assertThat(refused.awaitExit()).isEqualTo(1);
-        assertThat(refused.log()).contains("\"level\":\"fatal\"", "not permitted to log in");
+      try (ServerProcess rejected = Rowan.launch(endpoint.replace("postgres@", "nobody@"))) {
+        assertThat(rejected.awaitExit()).isEqualTo(1);
+        assertThat(rejected.log()).contains("\"level\":\"fatal\"", "not permitted to log in");
       }
     }
   }

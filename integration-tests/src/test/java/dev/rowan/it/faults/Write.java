@@ -21,7 +21,7 @@ record Write(List<Effect> effects, @Nullable Long condition, Outcome outcome) {
   record Acknowledged(long revision) implements Outcome {}
 
   /** It did not happen: a compare failed, there was nothing to delete, or nobody was reached. */
-  record Refused(String reason) implements Outcome {}
+  record Rejected(String reason) implements Outcome {}
 
   /** It may have happened. */
   record Unknown(String status, Duration after) implements Outcome {}

@@ -116,7 +116,7 @@ final class Writer {
           DeleteRangeResponse response = client.kv().deleteRange(Requests.delete(key).build());
           return response.getDeleted() == 1
               ? done(response.getHeader())
-              : new Write.Refused("nothing to delete");
+              : new Write.Rejected("nothing to delete");
         });
   }
 
@@ -129,7 +129,7 @@ final class Writer {
     TxnResponse response = client.kv().txn(txn.build());
     return response.getSucceeded()
         ? done(response.getHeader())
-        : new Write.Refused("a compare failed");
+        : new Write.Rejected("a compare failed");
   }
 
   private static Write.Outcome done(ResponseHeader header) {
@@ -149,7 +149,7 @@ final class Writer {
   private static Write.Outcome failed(Status status, long started) {
     boolean full = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
     if (full || status.getCause() instanceof ConnectException) {
-      return new Write.Refused(status.getCode() + " " + status.getDescription());
+      return new Write.Rejected(status.getCode() + " " + status.getDescription());
     }
     return new Write.Unknown(
         status.getCode() + " " + status.getDescription(),

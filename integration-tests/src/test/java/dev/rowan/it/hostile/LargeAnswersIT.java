@@ -26,7 +26,7 @@ import java.net.http.HttpResponse;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Single requests that need more values than the heap holds. The server refuses and lives. */
+/** Single requests that need more values than the heap holds. The server rejects and lives. */
 class LargeAnswersIT {
   private static final int HEAP_MIB = 96;
   private static final int KEYS = 110;
@@ -55,7 +55,7 @@ class LargeAnswersIT {
       }
 
       assertThatThrownBy(() -> client.kv().range(ALL)).hasMessageContaining("larger than max");
-      writesAreRefusedWhole(client);
+      writesAreRejectedWhole(client);
       jsonIsLimited(server);
       onlyTheWatcherOfAllPreviousValuesEnds(client);
 
@@ -63,7 +63,7 @@ class LargeAnswersIT {
     }
   }
 
-  private static void writesAreRefusedWhole(Client client) {
+  private static void writesAreRejectedWhole(Client client) {
     var put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(bytes("k-new")));
     var range = RequestOp.newBuilder().setRequestRange(ALL);
     var txn = TxnRequest.newBuilder().addSuccess(put).addSuccess(range).build();

@@ -98,8 +98,8 @@ final class HttpSide implements AutoCloseable {
     return answer.body();
   }
 
-  /** Posts what is refused in words that are a server's own: the status and the code count. */
-  void refused(String path, String json) {
+  /** Posts what is rejected in words that are a server's own: the status and the code count. */
+  void rejected(String path, String json) {
     HttpResponse<String> answer = answer("POST", path, json);
     String code = "no code";
     if (JsonParser.parseString(answer.body()) instanceof JsonObject error && error.has("code")) {

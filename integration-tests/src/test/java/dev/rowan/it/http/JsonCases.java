@@ -14,7 +14,7 @@ final class JsonCases {
   static List<HttpCase> cases() {
     return List.of(
         new HttpCase("H-6 what is taken", JsonCases::taken),
-        new HttpCase("H-6 what is refused", JsonCases::refused),
+        new HttpCase("H-6 what is refused", JsonCases::rejected),
         new HttpCase("H-6 timeouts and headers", JsonCases::headers),
         new HttpCase("C-9 requests that are too large", JsonCases::large));
   }
@@ -49,7 +49,7 @@ final class JsonCases {
     }
   }
 
-  private static void refused(HttpSide s) {
+  private static void rejected(HttpSide s) {
     for (String json :
         new String[] {
           "{",
@@ -84,7 +84,7 @@ final class JsonCases {
           "{\"key\":\"YQ==\",\"x\":TRUE}",
           "{\"key\":\"YQ==\"/**/}"
         }) {
-      s.refused(RANGE, json);
+      s.rejected(RANGE, json);
     }
     s.post("/v3/kv/put", "{\"key\":\"YQ==\"");
   }
@@ -105,7 +105,7 @@ final class JsonCases {
     s.post("/v3/kv/put", put(1_572_800));
     s.post("/v3/kv/put", put(1_600_000));
     s.post("/v3/kv/put", put(3_000_000));
-    s.refused("/v3/kv/put", put(12_000_000));
+    s.rejected("/v3/kv/put", put(12_000_000));
     s.post("/v3/kv/deleterange", key("h"));
   }
 

@@ -84,7 +84,7 @@ final class KvHttpCases {
     s.post("/v3/kv/txn", "{\"success\":[{}]}");
     s.post("/v3/kv/txn", "{\"success\":[" + put + "," + put + "]}");
     s.post("/v3/kv/txn", "{\"compare\":[{}]}");
-    s.refused("/v3/kv/txn", "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}");
+    s.rejected("/v3/kv/txn", "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}");
   }
 
   private static void compaction(HttpSide s) {

@@ -13,7 +13,7 @@ final class PageCases {
         new HttpCase("H-3 livez and readyz", PageCases::checks),
         new HttpCase("H-4 version", s -> s.send("GET", "/version", "")),
         new HttpCase("H-1 origins and OPTIONS", PageCases::origins),
-        new HttpCase("H-2 H-3 H-5 methods and paths that there are not", PageCases::refused));
+        new HttpCase("H-2 H-3 H-5 methods and paths that there are not", PageCases::rejected));
   }
 
   private static void health(HttpSide s) {
@@ -50,7 +50,7 @@ final class PageCases {
     s.send("OPTIONS", "/nothing", "");
   }
 
-  private static void refused(HttpSide s) {
+  private static void rejected(HttpSide s) {
     for (String path : new String[] {"/health", "/livez", "/readyz", "/version", "/debug/vars"}) {
       s.send("POST", path, "{}");
       s.send("HEAD", path, "");

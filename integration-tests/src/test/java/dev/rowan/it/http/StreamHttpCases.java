@@ -85,11 +85,11 @@ final class StreamHttpCases {
     s.note("cancelled", s.masked(lines.next()));
     socket.abort();
 
-    s.note("nothing", s.masked(refusal(s, uri.resolve("/v3/nothing"))));
+    s.note("nothing", s.masked(rejection(s, uri.resolve("/v3/nothing"))));
   }
 
   /** What is sent on a WebSocket to nothing. Now and then etcd closes it and sends nothing. */
-  private static String refusal(HttpSide s, URI uri) {
+  private static String rejection(HttpSide s, URI uri) {
     String answer = "null";
     int attempts = s.isEtcd() ? REFUSALS_MAX : 1;
     for (int i = 0; i < attempts && answer.equals("null"); i++) {

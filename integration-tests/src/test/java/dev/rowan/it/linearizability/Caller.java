@@ -5,7 +5,7 @@ import dev.rowan.it.Client;
 import dev.rowan.it.linearizability.Operation.Answered;
 import dev.rowan.it.linearizability.Operation.Open;
 import dev.rowan.it.linearizability.Operation.Outcome;
-import dev.rowan.it.linearizability.Operation.Refused;
+import dev.rowan.it.linearizability.Operation.Rejected;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
@@ -111,9 +111,9 @@ final class Caller implements AutoCloseable {
           new Open(status.getCode() + " " + text);
       case INTERNAL ->
           text.startsWith("rowan:")
-              ? new Refused(status.getCode(), text)
+              ? new Rejected(status.getCode(), text)
               : new Open(status.getCode() + " " + text);
-      default -> new Refused(status.getCode(), text);
+      default -> new Rejected(status.getCode(), text);
     };
   }
 

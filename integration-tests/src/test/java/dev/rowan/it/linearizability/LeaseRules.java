@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.linearizability.Operation.Refused;
+import dev.rowan.it.linearizability.Operation.Rejected;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -42,10 +42,10 @@ final class LeaseRules {
   LeaseRules(List<Operation> operations, List<Placed> placed, List<String> findings) {
     this.findings = findings;
     for (Operation operation : operations) {
-      boolean refused = operation.outcome() instanceof Refused;
-      if (operation.request() instanceof LeaseGrantRequest grant && !refused) {
+      boolean rejected = operation.outcome() instanceof Rejected;
+      if (operation.request() instanceof LeaseGrantRequest grant && !rejected) {
         life(grant.getID()).grant = operation;
-      } else if (operation.request() instanceof LeaseRevokeRequest revoke && !refused) {
+      } else if (operation.request() instanceof LeaseRevokeRequest revoke && !rejected) {
         life(revoke.getID()).revokes.add(operation);
       }
     }
@@ -92,10 +92,10 @@ final class LeaseRules {
     }
   }
 
-  /** Adds a finding for each refusal that cannot be true. */
-  void checkRefusals(List<Operation> operations) {
+  /** Adds a finding for each rejection that cannot be true. */
+  void checkRejections(List<Operation> operations) {
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Refused(Status.Code code, String ignored)
+      if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
           && code == Status.Code.NOT_FOUND
           && leases(operation).noneMatch(id -> life(id).mayBeAway(operation))) {
         findings.add("a lease that is there was not found: " + operation);
@@ -109,7 +109,7 @@ final class LeaseRules {
   List<Sighting> sightings(List<Operation> operations) {
     List<Sighting> all = new ArrayList<>();
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Refused(Status.Code code, String ignored)
+      if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
           && code == Status.Code.NOT_FOUND) {
         List<Life> asked = leases(operation).distinct().map(this::life).toList();
         Life only = asked.size() == 1 ? asked.getFirst() : null;
@@ -125,7 +125,7 @@ final class LeaseRules {
     return all;
   }
 
-  /** Whose absence can have been the reason for a refusal. */
+  /** Whose absence can have been the reason for a rejection. */
   private static Stream<Long> leases(Operation operation) {
     return switch (operation.request()) {
       case PutRequest put -> Stream.of(put.getLease());

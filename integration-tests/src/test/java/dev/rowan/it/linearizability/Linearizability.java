@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import com.google.protobuf.Message;
 import dev.rowan.it.linearizability.Operation.Answered;
 import dev.rowan.it.linearizability.Operation.Open;
-import dev.rowan.it.linearizability.Operation.Refused;
+import dev.rowan.it.linearizability.Operation.Rejected;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -94,10 +94,10 @@ final class Linearizability {
     }
     LeaseRules leases = new LeaseRules(operations, placed, findings);
     leases.checkAttachments(log);
-    leases.checkRefusals(operations);
+    leases.checkRejections(operations);
     sightings.addAll(leases.sightings(operations));
     checkOrder(new RealTime(sightings, log.last()));
-    checkRefusals();
+    checkRejections();
     return findings;
   }
 
@@ -140,24 +140,24 @@ final class Linearizability {
     }
   }
 
-  private void checkRefusals() {
+  private void checkRejections() {
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Refused refused && !mayBeRefused(operation, refused)) {
+      if (operation.outcome() instanceof Rejected rejected && !mayBeRejected(operation, rejected)) {
         findings.add("refused without a reason: " + operation);
       }
     }
   }
 
-  private boolean mayBeRefused(Operation operation, Refused refused) {
-    if (refused.code() == Status.Code.NOT_FOUND) {
+  private boolean mayBeRejected(Operation operation, Rejected rejected) {
+    if (rejected.code() == Status.Code.NOT_FOUND) {
       return true; // the leases' rules have looked at it
     }
-    if (refused.code() != Status.Code.OUT_OF_RANGE
+    if (rejected.code() != Status.Code.OUT_OF_RANGE
         || !(operation.request() instanceof RangeRequest range)
         || range.getRevision() == 0) {
       return false;
     }
     return range.getRevision() < compacted
-        || (range.getSerializable() && refused.text().contains("future"));
+        || (range.getSerializable() && rejected.text().contains("future"));
   }
 }

@@ -63,7 +63,7 @@ final class LinearizabilityTest {
     story.does(delete("b").setPrevKv(true).build(), 13, 14);
     story.does(put("d", "5").setLease(7).build(), 15, 16);
     story.does(revoke(7), 17, 18);
-    story.refuses(put("d", "6").setLease(7).build(), 18, 19, Status.Code.NOT_FOUND, "lease");
+    story.rejects(put("d", "6").setLease(7).build(), 18, 19, Status.Code.NOT_FOUND, "lease");
     story.does(all().build(), 21, 22);
     story.readsAt(3, all().setSerializable(true).build(), 1, 23);
 
@@ -324,10 +324,10 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void refusedWriteThatHappenedIsFound() {
+  void rejectedWriteThatHappenedIsFound() {
     story.does(grant(7), 1, 2);
     story.does(revoke(7), 3, 4);
-    story.refuses(put("a", "1").setLease(7).build(), 5, 6, Status.Code.NOT_FOUND, "lease");
+    story.rejects(put("a", "1").setLease(7).build(), 5, 6, Status.Code.NOT_FOUND, "lease");
     assertFound();
 
     story.happens(put("a", "1").setLease(7).build());
@@ -346,7 +346,7 @@ final class LinearizabilityTest {
   @Test
   void leaseThatIsThereMustBeFound() {
     story.does(grant(7), 1, 2);
-    story.refuses(put("a", "1").setLease(7).build(), 3, 4, Status.Code.NOT_FOUND, "lease");
+    story.rejects(put("a", "1").setLease(7).build(), 3, 4, Status.Code.NOT_FOUND, "lease");
     assertFound("a lease that is there was not found");
 
     story.does(revoke(7), 4, 5);
@@ -377,21 +377,21 @@ final class LinearizabilityTest {
     story.does(put("a", "0").setLease(7).build(), 3, 4);
     story.does(put("b", "1").build(), 8, 9);
     story.does(revoke(7), 5, 20);
-    story.refuses(put("a", "2").setLease(7).build(), 6, 7, Status.Code.NOT_FOUND, "lease");
+    story.rejects(put("a", "2").setLease(7).build(), 6, 7, Status.Code.NOT_FOUND, "lease");
 
     assertFound("against real time: at revision 3, but begun after revision 4");
   }
 
   @Test
-  void refusalWithoutAReasonIsFound() {
+  void rejectionWithoutAReasonIsFound() {
     story.does(put("a", "1").build(), 1, 2);
-    story.refuses(get("a").build(), 3, 4, Status.Code.INTERNAL, "rowan: internal error");
-    story.refuses(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "future");
+    story.rejects(get("a").build(), 3, 4, Status.Code.INTERNAL, "rowan: internal error");
+    story.rejects(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "future");
     assertFound("refused without a reason", "refused without a reason");
 
     story.operations.removeLast();
     story.operations.removeLast();
-    story.refuses(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "compacted");
+    story.rejects(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "compacted");
     story.compacted = 3;
     assertFound();
   }

@@ -80,7 +80,7 @@ final class MemberFaults {
     promote(asked, seat);
   }
 
-  /** Refused until it has caught up. */
+  /** Rejected until it has caught up. */
   private void promote(int asked, int seat) {
     long id = id(asked, seat).orElseThrow();
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
@@ -104,7 +104,7 @@ final class MemberFaults {
     }
   }
 
-  /** Asks again until it is so: an answer may be lost, and a change refused for the moment. */
+  /** Asks again until it is so: an answer may be lost, and a change rejected for the moment. */
   private void until(String what, int asked, Consumer<Client> request, Holds holds) {
     await(what)
         .atMost(CHANGE_MAX)

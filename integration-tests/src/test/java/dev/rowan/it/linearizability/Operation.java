@@ -24,7 +24,7 @@ record Operation(
   record Answered(Message response) implements Outcome {}
 
   /** It did not happen and never will. */
-  record Refused(Status.Code code, String text) implements Outcome {}
+  record Rejected(Status.Code code, String text) implements Outcome {}
 
   /** It may have happened, may happen yet, or never will. */
   record Open(String status) implements Outcome {}
@@ -39,7 +39,7 @@ record Operation(
     String told =
         switch (outcome) {
           case Answered(Message response) -> text(response);
-          case Refused(Status.Code code, String text) -> code + " " + text;
+          case Rejected(Status.Code code, String text) -> code + " " + text;
           case Open(String status) -> "unknown, " + status;
         };
     return "#%d %s{%s} at %s from %d to %s: %s"

@@ -46,8 +46,8 @@ final class Story {
   }
 
   /** A client is told an error. */
-  void refuses(Message request, long invoked, long returned, Status.Code code, String text) {
-    add(request, invoked, returned, new Operation.Refused(code, text));
+  void rejects(Message request, long invoked, long returned, Status.Code code, String text) {
+    add(request, invoked, returned, new Operation.Rejected(code, text));
   }
 
   /** A client is not told whether it happened. */

@@ -107,8 +107,8 @@ class MetricsIT {
       var _ = client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(100).build());
       try {
         var _ = client.kv().put(Requests.put("", "refused").build());
-      } catch (StatusRuntimeException refused) {
-        assertThat(refused).hasMessageContaining("key is not provided");
+      } catch (StatusRuntimeException rejected) {
+        assertThat(rejected).hasMessageContaining("key is not provided");
       }
       try (var watch = client.watch()) {
         watch.create(Requests.watch("a"));

@@ -256,13 +256,14 @@ final class ImageIT {
     Path data = root.resolve(name);
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
 
-    assertThat(refusal(data)).contains("/" + name + " belongs to user 0: start Rowan as that user");
+    assertThat(rejection(data))
+        .contains("/" + name + " belongs to user 0: start Rowan as that user");
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
-    assertThat(refusal(data))
+    assertThat(rejection(data))
         .contains("/" + name + " has the data of an etcd. To move it, run: rowan import --from /");
   }
 
-  private static String refusal(Path data) throws IOException {
+  private static String rejection(Path data) throws IOException {
     String volume = root.relativize(data.getParent()).toString();
     String port = "ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + Ports.free();
     try (ServerProcess server =

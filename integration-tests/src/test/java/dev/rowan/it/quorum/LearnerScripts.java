@@ -28,7 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** A learner: added, started, refusing, promoted, removed. */
+/** A learner: added, started, rejecting, promoted, removed. */
 final class LearnerScripts {
   private static final int LEADER = 0;
   private static final int FOLLOWER = 1;
@@ -62,7 +62,7 @@ final class LearnerScripts {
     trio.note("number", learner);
     trio.until(() -> trio.status(LEARNER).getLeader() != 0);
     trio.note("learns", trio.status(LEARNER).getIsLearner());
-    refusals(trio);
+    rejections(trio);
   }
 
   private static MemberPromoteResponse promote(Trio trio, int at, long id) {
@@ -71,7 +71,7 @@ final class LearnerScripts {
         .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
   }
 
-  private static void refusals(Trio trio) {
+  private static void rejections(Trio trio) {
     var _ = trio.client(LEADER).kv().put(Requests.put("learned", "v").build());
     Client learner = trio.client(LEARNER);
     trio.until(() ->

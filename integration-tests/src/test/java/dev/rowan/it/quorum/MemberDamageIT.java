@@ -61,7 +61,7 @@ final class MemberDamageIT {
   }
 
   /** Starts a member that cannot; returns why. */
-  private static String refusal(QuorumGroup group, int i) {
+  private static String rejection(QuorumGroup group, int i) {
     ServerProcess process = group.start(i);
     assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
     String log = process.log().strip();
@@ -103,7 +103,7 @@ final class MemberDamageIT {
         channel.truncate(end(segment) - 100);
       }
 
-      assertThat(refusal(group, damaged)).contains("which was applied", WHAT_TO_DO);
+      assertThat(rejection(group, damaged)).contains("which was applied", WHAT_TO_DO);
     }
   }
 
@@ -118,7 +118,7 @@ final class MemberDamageIT {
       byte there = Files.readAllBytes(segment)[middle];
       overwrite(segment, middle, new byte[] {(byte) (there ^ 0x10)});
 
-      assertThat(refusal(group, damaged))
+      assertThat(rejection(group, damaged))
           .contains(segment.getFileName().toString(), "it is damaged at byte", WHAT_TO_DO);
 
       group.remove(group.leader(), ids.get(damaged));
@@ -138,7 +138,7 @@ final class MemberDamageIT {
       Arrays.fill(noise, (byte) 0xA5);
       overwrite(database, HEADER_BYTES, noise);
 
-      assertThat(refusal(group, damaged)).contains(database.toString(), WHAT_TO_DO);
+      assertThat(rejection(group, damaged)).contains(database.toString(), WHAT_TO_DO);
     }
   }
 
@@ -171,7 +171,7 @@ final class MemberDamageIT {
       int without = away(group);
       deleteDatabase(group, without);
 
-      assertThat(refusal(group, without)).contains("entries from 0 on are missing", WHAT_TO_DO);
+      assertThat(rejection(group, without)).contains("entries from 0 on are missing", WHAT_TO_DO);
     }
   }
 
@@ -182,14 +182,14 @@ final class MemberDamageIT {
       int without = away(group);
       QuorumGroup.delete(data(group, without).resolve("raft"));
 
-      assertThat(refusal(group, without)).contains("has already been bootstrapped");
+      assertThat(rejection(group, without)).contains("has already been bootstrapped");
 
       for (int i = 0; i < 3; i++) {
         if (i != without) {
           group.kill(i);
         }
       }
-      assertThat(refusal(group, without))
+      assertThat(rejection(group, without))
           .contains("is missing, though its state is at entry", WHAT_TO_DO);
     }
   }

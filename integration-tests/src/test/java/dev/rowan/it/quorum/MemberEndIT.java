@@ -88,7 +88,7 @@ final class MemberEndIT {
 
   /** The leader waits three election timeouts for the next: on a busy machine long ones. */
   @Test
-  void leaderThatIsStoppedHandsOverAndNoWriteIsRefused() throws Exception {
+  void leaderThatIsStoppedHandsOverAndNoWriteIsRejected() throws Exception {
     try (QuorumGroup group = QuorumGroup.started(3, SteadyLeader.flags());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       int leader = group.leader();

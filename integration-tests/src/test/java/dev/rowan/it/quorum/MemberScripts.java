@@ -118,7 +118,7 @@ final class MemberScripts {
     return request.build();
   }
 
-  static void refusedChanges(Trio trio) {
+  static void rejectedChanges(Trio trio) {
     Member follower = member(trio, FOLLOWER);
     Member other = member(trio, OTHER);
     for (int i = 0; i < trio.size(); i++) {

@@ -62,7 +62,7 @@ final class QuorumCallsIT {
   @Test
   @Order(4)
   void membersAreAddedMovedAndRemoved() {
-    bothSay(MemberScripts::refusedChanges);
+    bothSay(MemberScripts::rejectedChanges);
     bothSay(MemberScripts::addedAndRemoved);
     bothSay(MemberScripts::tooFewStarted);
   }

@@ -43,11 +43,11 @@ final class QuorumFlagsIT {
             + " --initial-advertise-peer-urls has http://127.0.0.1:2 but missing from"
             + " --initial-cluster=a=http://127.0.0.1:1"
       })
-  void bothRefuseWithTheSameWords(String line, String words) {
+  void bothRejectWithTheSameWords(String line, String words) {
     String[] flags = (line + " --listen-peer-urls=http://127.0.0.1:" + Ports.free()).split(" ");
 
-    assertThat(refusal(etcd(flags))).contains(words);
-    assertThat(refusal(rowan(flags))).contains(words);
+    assertThat(rejection(etcd(flags))).contains(words);
+    assertThat(rejection(rowan(flags))).contains(words);
   }
 
   private static ServerProcess rowan(String... flags) {
@@ -69,7 +69,7 @@ final class QuorumFlagsIT {
   }
 
   /** What it says when it ends, which it does with an error. */
-  private static String refusal(ServerProcess process) {
+  private static String rejection(ServerProcess process) {
     try (process) {
       assertThat(process.awaitExit()).isNotZero();
       return process.log().replace("\\\"", "\"");

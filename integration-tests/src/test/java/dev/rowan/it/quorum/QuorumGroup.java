@@ -208,8 +208,8 @@ public final class QuorumGroup implements AutoCloseable {
   }
 
   /**
-   * Changes the members by one of them, and returns all. A change that is refused for the moment is
-   * tried again, unless only its answer was lost.
+   * Changes the members by one of them, and returns all. A change that is rejected for the moment
+   * is tried again, unless only its answer was lost.
    */
   private List<Member> change(int at, Consumer<Client> request, Predicate<List<Member>> done) {
     MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();

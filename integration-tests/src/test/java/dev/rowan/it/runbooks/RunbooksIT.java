@@ -96,9 +96,9 @@ final class RunbooksIT {
       log.seek(16);
       log.writeBytes("damaged");
     }
-    ServerProcess refused = c.start();
-    assertThat(refused.awaitExit()).isEqualTo(1);
-    assertThat(refused.log()).contains(String.valueOf(file.getFileName()));
+    ServerProcess rejected = c.start();
+    assertThat(rejected.awaitExit()).isEqualTo(1);
+    assertThat(rejected.log()).contains(String.valueOf(file.getFileName()));
 
     operator.follow(runbooks.row(REPLACE, "a damaged file"));
     assertWhole();

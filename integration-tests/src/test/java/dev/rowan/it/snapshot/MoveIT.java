@@ -77,7 +77,7 @@ final class MoveIT {
     }
   }
 
-  /** Compose gives containers such names, which gRPC's library refuses. */
+  /** Compose gives containers such names, which gRPC's library rejects. */
   @Test
   void anEtcdsNameMayHaveAnUnderscore() throws Exception {
     Path folder = Server.newFolder("names");

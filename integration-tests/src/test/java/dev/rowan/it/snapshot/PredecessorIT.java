@@ -32,17 +32,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rowan is started in the place of an etcd or a kine, on the data that is there. */
 final class PredecessorIT {
-  /** What a refusal says to run. */
+  /** What a rejection says to run. */
   private static final Pattern COMMAND = Pattern.compile("run: rowan (.*?)\\. [A-Z]");
 
   private static final String POSTGRES_COLUMNS =
       "id BIGSERIAL PRIMARY KEY, name TEXT COLLATE \"C\", value bytea";
 
   private static String fails(String... arguments) {
-    return refusal(Rowan.command(List.of(arguments)));
+    return rejection(Rowan.command(List.of(arguments)));
   }
 
-  private static String refusal(ServerProcess started) {
+  private static String rejection(ServerProcess started) {
     try (ServerProcess process = started) {
       // A server that starts all the same ends the test.
       assertThatThrownBy(process::awaitReady).isNotNull();
@@ -57,9 +57,9 @@ final class PredecessorIT {
     return process.log();
   }
 
-  private static List<String> command(String refusal) {
-    Matcher command = COMMAND.matcher(refusal);
-    assertThat(command.find()).as(refusal).isTrue();
+  private static List<String> command(String rejection) {
+    Matcher command = COMMAND.matcher(rejection);
+    assertThat(command.find()).as(rejection).isTrue();
     return List.of(command.group(1).split(" ", -1));
   }
 
@@ -77,7 +77,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void anEtcdsDataMovesByTheCommandThatARefusalNames() throws Exception {
+  void anEtcdsDataMovesByTheCommandThatARejectionNames() throws Exception {
     Path folder = Server.newFolder("etcd");
     Picture before;
     long compactRevision;
@@ -93,9 +93,10 @@ final class PredecessorIT {
       data = copy(folder.resolve("data"));
     }
 
-    String refusal = fails("--data-dir=" + data);
-    assertThat(refusal).contains(data + " has the data of an etcd. To move it, run: rowan import");
-    assertThat(run(command(refusal))).contains("restored into ");
+    String rejection = fails("--data-dir=" + data);
+    assertThat(rejection)
+        .contains(data + " has the data of an etcd. To move it, run: rowan import");
+    assertThat(run(command(rejection))).contains("restored into ");
 
     try (Server rowan = Rowan.over("sqlite://" + data.resolve("rowan.db"))) {
       assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
@@ -123,11 +124,11 @@ final class PredecessorIT {
 
     List<String> joining = new ArrayList<>(List.of(flags));
     joining.add("--initial-cluster-state=existing");
-    String refusal = fails(joining.toArray(String[]::new));
-    assertThat(refusal)
+    String rejection = fails(joining.toArray(String[]::new));
+    assertThat(rejection)
         .contains("lists nobody but node1. " + data + " has the data of an etcd. To move it, run:")
         .contains(String.join(" ", command(fails(flags))));
-    assertThat(run(command(refusal))).contains("restored into ");
+    assertThat(run(command(rejection))).contains("restored into ");
 
     int port = Ports.free();
     String url = "http://127.0.0.1:" + port;
@@ -239,7 +240,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void kinesDataMovesByTheCommandThatARefusalNames() throws Exception {
+  void kinesDataMovesByTheCommandThatARejectionNames() throws Exception {
     String endpoint = newKine(Product.POSTGRES) + "?sslmode=disable";
 
     List<String> command = command(fails("--endpoint=" + endpoint));
@@ -363,7 +364,7 @@ final class PredecessorIT {
     int port = Ports.free();
     String url = "http://127.0.0.1:" + port;
 
-    assertThat(refusal(in(folder, Launcher.script(), "ETCD_LISTEN_CLIENT_URLS=" + url)))
+    assertThat(rejection(in(folder, Launcher.script(), "ETCD_LISTEN_CLIENT_URLS=" + url)))
         .contains("./db/state.db has the data of a kine. To move it, stop kine and run: rowan")
         .contains("add --begin-empty");
 

@@ -100,10 +100,10 @@ final class QuorumRestoreIT {
       Path snapshot = Tools.save(group.member(0));
       assertThat(group.member(0).process().terminate()).isZero();
 
-      ServerProcess refused = restore(group, snapshot, 0);
+      ServerProcess rejected = restore(group, snapshot, 0);
 
-      assertThat(refused.awaitExit()).isEqualTo(1);
-      assertThat(refused.log()).contains("is of a member that has run or was restored: delete");
+      assertThat(rejected.awaitExit()).isEqualTo(1);
+      assertThat(rejected.log()).contains("is of a member that has run or was restored: delete");
     }
   }
 

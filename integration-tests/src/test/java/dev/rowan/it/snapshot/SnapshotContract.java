@@ -238,7 +238,7 @@ abstract class SnapshotContract {
   }
 
   @Test
-  void whatIsNoWholeSnapshotIsRefusedAndLeavesNothing() throws IOException {
+  void whatIsNoWholeSnapshotIsRejectedAndLeavesNothing() throws IOException {
     Path snapshot = Tools.save(etcd);
     byte[] whole = Files.readAllBytes(snapshot);
     byte[] damaged = whole.clone();
@@ -253,21 +253,21 @@ abstract class SnapshotContract {
     Path copied = etcd.folder().resolve("data").resolve("member").resolve("snap").resolve("db");
     String store = newStore();
 
-    assertRefused(damagedFile, store, "is damaged: its SHA-256 is");
-    assertRefused(cutOff, store, "does not end with a checksum");
-    assertRefused(cutOff, store, "cut off", "--skip-hash-check");
-    assertRefused(overwritten, store, "damaged", "--skip-hash-check");
-    assertRefused(copied, store, "--skip-hash-check restores a copy");
+    assertRejected(damagedFile, store, "is damaged: its SHA-256 is");
+    assertRejected(cutOff, store, "does not end with a checksum");
+    assertRejected(cutOff, store, "cut off", "--skip-hash-check");
+    assertRejected(overwritten, store, "damaged", "--skip-hash-check");
+    assertRejected(copied, store, "--skip-hash-check restores a copy");
     try (Server restored = Tools.rowanOver(snapshot, store)) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
-    assertRefused(snapshot, store, "is not empty");
+    assertRejected(snapshot, store, "is not empty");
   }
 
-  private static void assertRefused(Path file, String store, String why, String... flags) {
-    ServerProcess refused = Rowan.restore(file, store, flags);
-    assertThat(refused.awaitExit()).as(refused.log()).isEqualTo(1);
-    assertThat(refused.log()).contains(why);
-    assertThat(refused.log()).hasLineCount(1);
+  private static void assertRejected(Path file, String store, String why, String... flags) {
+    ServerProcess rejected = Rowan.restore(file, store, flags);
+    assertThat(rejected.awaitExit()).as(rejected.log()).isEqualTo(1);
+    assertThat(rejected.log()).contains(why);
+    assertThat(rejected.log()).hasLineCount(1);
   }
 }

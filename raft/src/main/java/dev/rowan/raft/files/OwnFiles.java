@@ -22,7 +22,7 @@ public final class OwnFiles {
   private OwnFiles() {}
 
   /**
-   * Refuses a folder that names no member yet and holds data. Changes nothing.
+   * Rejects a folder that names no member yet and holds data. Changes nothing.
    *
    * @param folder need not exist
    */

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * waits for an election timeout.
  *
  * <p>A voter is without a leader if it knows none, as after a start, or if the leader's process is
- * gone: the connection to it is closed and the kernel refuses a new one, because nobody listens. A
- * majority must agree: a single voter that is refused may be behind a firewall. The voter with the
+ * gone: the connection to it is closed and the kernel rejects a new one, because nobody listens. A
+ * majority must agree: a single voter that is rejected may be behind a firewall. The voter with the
  * longest log stands at once. Each other voter stands some heartbeats after the one before it, if
  * there is no leader yet. This only brings an election forward; Raft decides who wins it.
  *

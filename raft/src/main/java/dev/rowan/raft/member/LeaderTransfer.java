@@ -32,11 +32,11 @@ final class LeaderTransfer {
   /** See {@link RaftMember#transferLeadership}. */
   CompletableFuture<Void> to(long peerId) {
     if (!leadership.members().voter(peerId)) {
-      return CompletableFuture.failedFuture(new RaftException.ChangeRefused("it is no voter"));
+      return CompletableFuture.failedFuture(new RaftException.ChangeRejected("it is no voter"));
     }
     if (!leadership.leads()) {
       return CompletableFuture.failedFuture(
-          new RaftException.ChangeRefused("this member doesn't lead"));
+          new RaftException.ChangeRejected("this member doesn't lead"));
     }
     CompletableFuture<Void> moved = new CompletableFuture<>();
     begin(peerId, moved, System.nanoTime() + timing.proposal().toNanos());

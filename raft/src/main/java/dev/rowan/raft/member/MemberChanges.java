@@ -62,7 +62,7 @@ final class MemberChanges {
           return kind;
         }
       }
-      throw refused("this version of Rowan doesn't know the change of members");
+      throw rejected("this version of Rowan doesn't know the change of members");
     }
   }
 
@@ -126,7 +126,7 @@ final class MemberChanges {
       Change change, CompletableFuture<Void> made, long deadlineNanos, PeerError error) {
     String why = String.valueOf(error.getMessage());
     switch (error.code()) {
-      case REFUSED -> made.completeExceptionally(new RaftException.ChangeRefused(why));
+      case REFUSED -> made.completeExceptionally(new RaftException.ChangeRejected(why));
       case UNREACHABLE, NOT_SENT, FAILED ->
           made.completeExceptionally(new RaftException.UnknownOutcome(why));
       case NOT_LEADER -> {
@@ -203,7 +203,7 @@ final class MemberChanges {
     known.ifPresent(next::remove);
     boolean adds = change.kind() == Kind.ADD_VOTER || change.kind() == Kind.ADD_LEARNER;
     if (adds == known.isPresent()) {
-      throw refused(adds ? "it is a member already" : "it is no member");
+      throw rejected(adds ? "it is a member already" : "it is no member");
     }
     Peer changed =
         switch (change.kind()) {
@@ -217,19 +217,19 @@ final class MemberChanges {
       next.add(changed);
     }
     if (next.stream().noneMatch(peer -> peer.role() == Peer.Role.VOTER)) {
-      throw refused("it is the only voter");
+      throw rejected("it is the only voter");
     }
     return next;
   }
 
   private static Peer promoted(Peer known) throws PeerError {
     if (known.role() != Peer.Role.LEARNER) {
-      throw refused("it is no learner");
+      throw rejected("it is no learner");
     }
     return new Peer(known.id(), known.address(), Peer.Role.VOTER);
   }
 
-  private static PeerError refused(String why) {
+  private static PeerError rejected(String why) {
     return new PeerError(PeerError.Code.REFUSED, why);
   }
 
@@ -262,7 +262,7 @@ final class MemberChanges {
     if (next.majority(id -> !behind.contains(id))) {
       ready.complete(null);
     } else if (System.nanoTime() - deadlineNanos >= 0) {
-      ready.completeExceptionally(refused("too few of the members would have the log"));
+      ready.completeExceptionally(rejected("too few of the members would have the log"));
     } else {
       Runnable again = () -> awaitMajority(next, committed, deadlineNanos, ready);
       var _ = threads.raft().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);

@@ -61,15 +61,15 @@ final class MemberService implements PeerService {
 
   @Override
   public @Nullable CompletableFuture<Payload> call(
-      byte kind, long from, ByteBuf body, Refusal refusal) throws IOException {
+      byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
     return switch (kind) {
       case Frame.VOTE, Frame.ELECT -> ratis.answer(kind, from, body);
       case Frame.APPEND, Frame.SNAPSHOT_NOTICE -> {
         heardNanos = System.nanoTime();
         yield ratis.answer(kind, from, body);
       }
-      case Frame.STREAM -> stream(body.readLong(), body.readLong(), body.readLong(), refusal);
-      case Frame.PROPOSE -> propose(ByteBuffer.wrap(ByteBufUtil.getBytes(body)), refusal);
+      case Frame.STREAM -> stream(body.readLong(), body.readLong(), body.readLong(), rejection);
+      case Frame.PROPOSE -> propose(ByteBuffer.wrap(ByteBufUtil.getBytes(body)), rejection);
       case Frame.READ_INDEX -> reads.lead(reader(from, body)).thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> longs(reads.confirm(body.readLong(), from));
       case Frame.CHANGE -> changes.lead(MemberChanges.Change.read(body));
@@ -118,19 +118,19 @@ final class MemberService implements PeerService {
   }
 
   private @Nullable CompletableFuture<Payload> stream(
-      long session, long term, long firstSequence, Refusal refusal) {
-    return oneWay(() -> streams.begin(session, term, firstSequence), refusal);
+      long session, long term, long firstSequence, Rejection rejection) {
+    return oneWay(() -> streams.begin(session, term, firstSequence), rejection);
   }
 
-  private @Nullable CompletableFuture<Payload> propose(ByteBuffer bytes, Refusal refusal) {
+  private @Nullable CompletableFuture<Payload> propose(ByteBuffer bytes, Rejection rejection) {
     EntryHeader header = EntryHeader.take(bytes);
-    return oneWay(() -> streams.accept(header, EntryHeader.rest(bytes)), refusal);
+    return oneWay(() -> streams.accept(header, EntryHeader.rest(bytes)), rejection);
   }
 
-  private @Nullable CompletableFuture<Payload> oneWay(BooleanSupplier taken, Refusal refusal) {
+  private @Nullable CompletableFuture<Payload> oneWay(BooleanSupplier taken, Rejection rejection) {
     ratisThread.execute(() -> {
       if (!taken.getAsBoolean()) {
-        refusal.send();
+        rejection.send();
       }
     });
     return null;

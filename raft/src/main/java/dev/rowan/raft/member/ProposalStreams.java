@@ -48,7 +48,7 @@ final class ProposalStreams {
   /**
    * Appends an entry, unless it was appended before.
    *
-   * @return false if the entry was refused. Then the rest of the stream is refused too
+   * @return false if the entry was rejected. Then the rest of the stream is rejected too
    */
   synchronized boolean accept(EntryHeader header, ByteString entry) {
     boolean current = header.term() == term && intake.leads(term);

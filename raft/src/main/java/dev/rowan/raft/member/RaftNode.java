@@ -137,7 +137,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     var _ =
         stopped.whenComplete((reason, failure) -> {
           ticking.cancel(false);
-          server.refuse();
+          server.reject();
           proposals.close();
           reads.close();
           calls.close();

@@ -96,7 +96,7 @@ final class ReadIndex implements AutoCloseable {
     long term = leadership.term();
     long leader = leadership.leaderId();
     if (leader == 0) {
-      return refused("no leader is known");
+      return rejected("no leader is known");
     }
     return leader == leadership.memberId()
         ? lead(ReadRound.Reader.UNKNOWN)
@@ -118,7 +118,7 @@ final class ReadIndex implements AutoCloseable {
     boolean ready = leadership.leadsReady();
     ReadRound.View view = new ReadRound.View(term, leadership.commitIndex(), leadership.members());
     if (!ready || leadership.term() != term) {
-      return refused("this member doesn't lead");
+      return rejected("this member doesn't lead");
     }
     return ReadRound.index(
             leadership.memberId(),
@@ -127,7 +127,7 @@ final class ReadIndex implements AutoCloseable {
             other ->
                 links.call(
                     other, Frame.CONFIRM, Payload.ofLongs(view.term()), round, ByteBuf::readLong))
-        .exceptionallyCompose(thrown -> refused(String.valueOf(thrown.getMessage())));
+        .exceptionallyCompose(thrown -> rejected(String.valueOf(thrown.getMessage())));
   }
 
   /** Answers another leader: returns its term if this member follows it there, or else 0. */
@@ -135,7 +135,7 @@ final class ReadIndex implements AutoCloseable {
     return leadership.leaderId() == from && leadership.term() == term ? term : 0;
   }
 
-  private static CompletableFuture<Long> refused(String why) {
+  private static CompletableFuture<Long> rejected(String why) {
     return CompletableFuture.failedFuture(new PeerError(PeerError.Code.NOT_LEADER, why));
   }
 

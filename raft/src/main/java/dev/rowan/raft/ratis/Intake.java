@@ -82,18 +82,18 @@ public final class Intake {
     }
   }
 
-  /** Ratis may refuse an entry that it has appended, if it stops leading at that moment. */
+  /** Ratis may reject an entry that it has appended, if it stops leading at that moment. */
   private static Appended appended(CompletableFuture<RaftClientReply> reply) {
     if (!reply.isDone()) {
       return Appended.YES;
     }
-    Throwable refusal =
+    Throwable rejection =
         reply.isCompletedExceptionally() ? reply.exceptionNow() : reply.resultNow().getException();
-    return switch (refusal) {
+    return switch (rejection) {
       case null -> Appended.YES;
       case LeaderNotReadyException _, LeaderSteppingDownException _ -> Appended.NOT_LEADING;
       default -> {
-        LOG.info("this member appends nothing more in this term: {}", refusal.toString());
+        LOG.info("this member appends nothing more in this term: {}", rejection.toString());
         yield Appended.UNKNOWN;
       }
     };

@@ -34,7 +34,7 @@ final class LeaderAppends {
   private final Leadership leadership;
   private final Consumer<Throwable> failed;
 
-  /** Completed once the disk has all entries that arrived so far, or refused them. */
+  /** Completed once the disk has all entries that arrived so far, or rejected them. */
   private CompletableFuture<?> written = CompletableFuture.completedFuture(null);
 
   LeaderAppends(Leadership leadership, Consumer<Throwable> failed) {

@@ -166,7 +166,7 @@ final class SnapshotOffers {
     InstallSnapshotReplyProto reply = machine.offer(copy.state(), members, () -> toRatis(offer));
     if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED) {
       fetched = null;
-      // In a second offer, because Ratis refuses members that don't include the leader.
+      // In a second offer, because Ratis rejects members that don't include the leader.
       InstallSnapshotRequestProto.Builder second = offer.toBuilder();
       second.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(index);
       var _ = toRatis(second.setLastRaftConfigurationLogEntryProto(members).build());

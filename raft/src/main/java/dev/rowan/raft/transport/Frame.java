@@ -57,7 +57,7 @@ public final class Frame {
   /** A reply with a code and a text. */
   static final byte ERROR = 21;
 
-  /** One-way, to members of older versions: refuses the rest of the stream with this number. */
+  /** One-way, to members of older versions: rejects the rest of the stream with this number. */
   static final byte REFUSED = 22;
 
   /** A part of a reply that is longer than a frame. Others follow, and the last one is a REPLY. */
@@ -84,7 +84,7 @@ public final class Frame {
     return number == 0 ? PeerRoute.Lane.SMALL : PeerRoute.Lane.LARGE;
   }
 
-  /** A decoder that refuses longer frames before it reads them. */
+  /** A decoder that rejects longer frames before it reads them. */
   static LengthFieldBasedFrameDecoder decoder(int bytesMax) {
     return new LengthFieldBasedFrameDecoder(bytesMax, 0, Integer.BYTES, 0, Integer.BYTES);
   }

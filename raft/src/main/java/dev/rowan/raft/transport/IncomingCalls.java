@@ -186,14 +186,14 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     long memberId = shared.config().memberId();
     boolean known = caller != 0 && (expected == 0 || caller == expected);
     if (cluster != clusterId || called != memberId || !known) {
-      refuse(
+      reject(
           context,
           call,
           "refused a member of another cluster or address",
           "member %016x of cluster %016x is here, not %016x of cluster %016x"
               .formatted(memberId, clusterId, called, cluster));
     } else if (!admitted()) {
-      refuse(
+      reject(
           context,
           call,
           "refused a member without TLS",
@@ -210,7 +210,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  private void refuse(ChannelHandlerContext context, long call, String event, String why) {
+  private void reject(ChannelHandlerContext context, long call, String event, String why) {
     LOG.atWarn().addKeyValue("error", why).log(event);
     send(context, Frame.ERROR, call, new PeerError(PeerError.Code.REFUSED, why).payload());
     var _ = context.close();
@@ -227,7 +227,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  /** Sends a reply in parts, because the other side refuses larger frames. */
+  /** Sends a reply in parts, because the other side rejects larger frames. */
   private void sendInParts(ChannelHandlerContext context, long call, Payload body) {
     ByteBuf whole = Unpooled.buffer(body.size());
     body.write(whole);

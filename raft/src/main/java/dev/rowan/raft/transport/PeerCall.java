@@ -60,9 +60,9 @@ final class PeerCall<T> {
         new PeerError(never ? PeerError.Code.NOT_SENT : PeerError.Code.UNREACHABLE, why));
   }
 
-  /** Ends the call with the other member's refusal. */
-  void refused(PeerError refusal) {
-    future.completeExceptionally(refusal);
+  /** Ends the call with the other member's rejection. */
+  void rejected(PeerError rejection) {
+    future.completeExceptionally(rejection);
   }
 
   /** Adds a part of the reply. */

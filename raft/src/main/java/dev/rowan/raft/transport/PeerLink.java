@@ -1,5 +1,7 @@
 package dev.rowan.raft.transport;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.RaftMeasures;
 import io.netty.buffer.ByteBuf;
@@ -309,7 +311,7 @@ public final class PeerLink implements AutoCloseable {
       if (kind == Frame.UNREACHED) {
         callBack.accept(Frame.lane(frame.readLong()));
       } else if (call != null && kind == Frame.ERROR) {
-        call.refused(PeerError.read(frame));
+        call.rejected(PeerError.read(frame));
       } else if (call != null && kind == Frame.PART) {
         call.part(frame);
       } else if (call != null) {

@@ -75,7 +75,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /** Whether the last attempts to connect to a member were refused, at each of its addresses. */
+  /** Whether the last attempts to connect to a member were rejected, at each of its addresses. */
   public boolean nobodyListens(long peerId) {
     PeerRoute route = routes.get(peerId);
     return route != null && route.nobodyListens();

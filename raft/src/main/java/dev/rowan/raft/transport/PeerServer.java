@@ -34,7 +34,7 @@ public final class PeerServer implements AutoCloseable {
   /** The connections for calling back that are being made. Used by the Raft thread. */
   private final Set<CallBack> callingBack = new HashSet<>();
 
-  private volatile PeerService service = refusing("the member is starting");
+  private volatile PeerService service = rejecting("the member is starting");
 
   private record CallBack(long peerId, Lane lane) {}
 
@@ -52,10 +52,10 @@ public final class PeerServer implements AutoCloseable {
             frameBytesMax,
             measures,
             links,
-            (kind, from, body, refusal) -> service.call(kind, from, body, refusal));
+            (kind, from, body, rejection) -> service.call(kind, from, body, rejection));
   }
 
-  /** Opens the listeners. Calls are refused until {@link #serve}. */
+  /** Opens the listeners. Calls are rejected until {@link #serve}. */
   public static PeerServer open(
       RaftConfig config,
       int frameBytesMax,
@@ -97,10 +97,10 @@ public final class PeerServer implements AutoCloseable {
     return new IncomingCalls(shared, threads.asked().next(), expected);
   }
 
-  private static PeerService refusing(String why) {
-    return (kind, from, body, refusal) -> {
+  private static PeerService rejecting(String why) {
+    return (kind, from, body, rejection) -> {
       if (kind == Frame.STREAM || kind == Frame.PROPOSE) {
-        refusal.send();
+        rejection.send();
         return null;
       }
       throw new PeerError(PeerError.Code.NOT_LEADER, why);
@@ -112,9 +112,9 @@ public final class PeerServer implements AutoCloseable {
     service = to;
   }
 
-  /** Refuses calls from now on, because the member stops. */
-  public void refuse() {
-    service = refusing("the member is stopping");
+  /** Rejects calls from now on, because the member stops. */
+  public void reject() {
+    service = rejecting("the member is stopping");
   }
 
   /** Asks a member to call back, over each of its connections: some may be dead. */

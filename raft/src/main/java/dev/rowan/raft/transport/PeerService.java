@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /** A member's answers to other members. */
 public interface PeerService {
 
-  /** Sends the refusal of a one-way call. */
-  interface Refusal {
+  /** Sends the rejection of a one-way call. */
+  interface Rejection {
     void send();
   }
 
@@ -19,6 +19,6 @@ public interface PeerService {
    * @param body valid until this returns
    * @return the reply's body; null for a one-way call
    */
-  @Nullable CompletableFuture<Payload> call(byte kind, long from, ByteBuf body, Refusal refusal)
+  @Nullable CompletableFuture<Payload> call(byte kind, long from, ByteBuf body, Rejection rejection)
       throws IOException;
 }

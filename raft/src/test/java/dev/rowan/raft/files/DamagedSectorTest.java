@@ -45,7 +45,7 @@ class DamagedSectorTest {
     return newest;
   }
 
-  private static void assertRefused(Cluster cluster, Path file, String why) throws IOException {
+  private static void assertRejected(Cluster cluster, Path file, String why) throws IOException {
     byte[] before = Files.readAllBytes(file);
     assertThatThrownBy(() -> cluster.open(1, RaftConfig.Start.NEW))
         .isInstanceOf(RaftException.DamagedLog.class)
@@ -60,7 +60,7 @@ class DamagedSectorTest {
   void moreEntriesThanOneWriteHasAreNotDropped(int sector) throws Exception {
     Cluster cluster = withEntries(40);
 
-    assertRefused(cluster, loseSector(cluster, sector), " entries follow");
+    assertRejected(cluster, loseSector(cluster, sector), " entries follow");
   }
 
   @Test
@@ -68,7 +68,7 @@ class DamagedSectorTest {
     Cluster cluster = withEntries(8);
     cluster.ledger(1).persist();
 
-    assertRefused(cluster, loseSector(cluster, 3), ", which was applied");
+    assertRejected(cluster, loseSector(cluster, 3), ", which was applied");
   }
 
   @Test

@@ -77,7 +77,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aFolderOfAnotherMemberOrClusterIsRefused() throws Exception {
+  void aFolderOfAnotherMemberOrClusterIsRejected() throws Exception {
     Cluster cluster = used();
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     RaftConfig other =
@@ -109,7 +109,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aStateWithoutTheLogThatMadeItIsRefused() throws Exception {
+  void aStateWithoutTheLogThatMadeItIsRejected() throws Exception {
     Cluster cluster = used();
     cluster.ledger(1).persist();
     Path gone = cluster.config(1, RaftConfig.Start.NEW).folder();

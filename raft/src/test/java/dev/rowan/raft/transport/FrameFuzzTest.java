@@ -32,8 +32,8 @@ class FrameFuzzTest extends FuzzContract {
   @Override
   protected void read(byte[] input) {
     framesArriveAsTheyWereSent(new Choices(input));
-    anythingIsCutIntoFramesOrRefused(input);
-    bodiesAreReadOrRefused(input);
+    anythingIsCutIntoFramesOrRejected(input);
+    bodiesAreReadOrRejected(input);
   }
 
   /** A frame's kind, its call's number and its body. */
@@ -59,7 +59,7 @@ class FrameFuzzTest extends FuzzContract {
     assertThat(received(wire, choices)).isEqualTo(sent);
   }
 
-  private static void anythingIsCutIntoFramesOrRefused(byte[] input) {
+  private static void anythingIsCutIntoFramesOrRejected(byte[] input) {
     try {
       var _ = received(Unpooled.wrappedBuffer(input), new Choices(new byte[0]));
     } catch (DecoderException | IndexOutOfBoundsException e) {
@@ -91,7 +91,7 @@ class FrameFuzzTest extends FuzzContract {
   }
 
   /** Any RuntimeException is answered to the member that called; errors would end the thread. */
-  private static void bodiesAreReadOrRefused(byte[] input) {
+  private static void bodiesAreReadOrRejected(byte[] input) {
     List<Runnable> readings = new ArrayList<>();
     MESSAGES.forEach(
         parser -> readings.add(() -> Payload.parse(Unpooled.wrappedBuffer(input), parser)));

@@ -109,7 +109,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void aPlainListenerRefusesMembersOnceAllNeedTls() throws Exception {
+  void aPlainListenerRejectsMembersOnceAllNeedTls() throws Exception {
     InetSocketAddress plain = Ports.freeAddress();
     try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls());
         Cluster other = new Cluster(folder);

@@ -59,7 +59,7 @@ class PeerTlsTest {
   }
 
   @Test
-  void membersTalkOverTlsAndStrangersAreRefused() throws Exception {
+  void membersTalkOverTlsAndStrangersAreRejected() throws Exception {
     X509Bundle ours = authority();
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");

@@ -45,7 +45,7 @@ public final class PemKey {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (InvalidKeySpecException e) {
-        // The key has another algorithm or is damaged; if none fits, it is refused below.
+        // The key has another algorithm or is damaged; if none fits, it is rejected below.
       }
     }
     throw new InvalidKeyException(

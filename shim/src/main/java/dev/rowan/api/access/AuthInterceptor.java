@@ -22,13 +22,13 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the {@link Credentials} of a call into its context, and refuses the call if its {@link
+ * Puts the {@link Credentials} of a call into its context, and rejects the call if its {@link
  * CallRule} does. Every server of etcd's services must use it, on the port and within the process.
  * Safe for any thread. While auth is off, most calls cost one field read, and the others a look at
  * their metadata.
  *
  * <p>Over a shared log, this instance may learn half a second late what others wrote. It catches up
- * before it refuses a call, and before it allows one that nothing checks again. A member without a
+ * before it rejects a call, and before it allows one that nothing checks again. A member without a
  * majority can't catch up: it decides about maintenance calls by its own copy.
  */
 public final class AuthInterceptor {
@@ -142,11 +142,11 @@ public final class AuthInterceptor {
     private ServerCall.Listener<Q> authorize(boolean current) {
       try {
         check(rule, credentials);
-      } catch (EtcdException refusal) {
+      } catch (EtcdException rejection) {
         if (!current) {
           return authorizeWhenCurrent();
         }
-        call.close(refusal.error().status(), new Metadata());
+        call.close(rejection.error().status(), new Metadata());
         return new ServerCall.Listener<>() {};
       }
       ServerCall.Listener<Q> listener =
@@ -174,7 +174,7 @@ public final class AuthInterceptor {
   private final class AlarmCall<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private final Credentials credentials;
-    private boolean refused;
+    private boolean rejected;
 
     AlarmCall(ServerCall.Listener<Q> listener, ServerCall<Q, ?> call, Credentials credentials) {
       super(listener);
@@ -187,9 +187,9 @@ public final class AuthInterceptor {
       boolean lists = message instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.GET;
       try {
         check(lists ? CallRule.USER : CallRule.ROOT, credentials);
-      } catch (EtcdException refusal) {
-        refused = true;
-        call.close(refusal.error().status(), new Metadata());
+      } catch (EtcdException rejection) {
+        rejected = true;
+        call.close(rejection.error().status(), new Metadata());
         return;
       }
       super.onMessage(message);
@@ -197,7 +197,7 @@ public final class AuthInterceptor {
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!rejected) {
         super.onHalfClose();
       }
     }

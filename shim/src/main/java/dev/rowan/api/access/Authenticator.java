@@ -116,8 +116,8 @@ public final class Authenticator {
       var _ =
           sequencer
               .submit(new Command.Auth<>(new AuthCommand.RenewToken(digest)))
-              .whenComplete((written, refusal) -> {
-                if (refusal != null) {
+              .whenComplete((written, rejection) -> {
+                if (rejection != null) {
                   // The token's next use tries again, so that other instances don't expire it.
                   tokens.renewalFailed(digest);
                 }
@@ -126,7 +126,7 @@ public final class Authenticator {
     return new Caller.Named(user, state.revision(), new Caller.Proof.Token(digest));
   }
 
-  /** Permits reading a range, or throws the refusal. */
+  /** Permits reading a range, or throws the rejection. */
   public ReadPermit permitRead(Credentials credentials, ByteString key, ByteString rangeEnd) {
     AuthState state = store.current();
     if (!state.enabled()) {

@@ -45,8 +45,8 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
           }
 
           @Override
-          public void refuse(EtcdException refusal) {
-            call.close(refusal.error().status(), new Metadata());
+          public void reject(EtcdException rejection) {
+            call.close(rejection.error().status(), new Metadata());
           }
         });
     return awaited;

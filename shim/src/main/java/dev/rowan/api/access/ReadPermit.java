@@ -24,7 +24,9 @@ public final class ReadPermit {
     return new ReadPermit(store, authRevision);
   }
 
-  /** Throws the refusal if the auth store has changed, or may have. Call it before each answer. */
+  /**
+   * Throws the rejection if the auth store has changed, or may have. Call it before each answer.
+   */
   public void confirm() {
     if (store != null && (store.behind() || store.current().revision() != authRevision)) {
       throw EtcdError.AUTH_OLD_REVISION.exception();

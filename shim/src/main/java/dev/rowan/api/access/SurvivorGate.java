@@ -89,11 +89,11 @@ public record SurvivorGate(
     }
 
     @Override
-    public void refuse(EtcdException refusal) {
+    public void reject(EtcdException rejection) {
       if (leaderless.get().isPositive()) {
         runAlone();
       } else if (decided.compareAndSet(false, true)) {
-        read.refuse(refusal);
+        read.reject(rejection);
       }
     }
   }

@@ -61,7 +61,7 @@ public final class Console {
 
   /**
    * Lets the page load its own files and call its own server, and nothing else. Text never becomes
-   * markup: the browser refuses scripts that try (Trusted Types).
+   * markup: the browser rejects scripts that try (Trusted Types).
    */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"

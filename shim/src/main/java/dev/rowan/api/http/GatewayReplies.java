@@ -211,7 +211,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
       responder.line(ByteString.copyFromUtf8(Gateway.errorLine(status)));
       responder.end();
     } else {
-      // Only what the service itself refuses looks like a line of its stream, as in etcd.
+      // Only what the service itself rejects looks like a line of its stream, as in etcd.
       responder.whole(
           lines && closed != null ? Gateway.streamError(status) : Gateway.error(status));
     }

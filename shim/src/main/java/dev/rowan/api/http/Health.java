@@ -207,8 +207,8 @@ public final class Health {
           }
 
           @Override
-          public void refuse(EtcdException refusal) {
-            result.complete(refusal.error().text());
+          public void reject(EtcdException rejection) {
+            result.complete(rejection.error().text());
           }
         });
     return result;

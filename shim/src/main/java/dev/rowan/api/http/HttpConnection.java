@@ -62,7 +62,7 @@ final class HttpConnection extends ExchangeConnection {
    *                                    LINGERING ──── last piece ────► closed
    * </pre>
    *
-   * <p>What is not HTTP is refused like a request whose body is still arriving, since nobody knows
+   * <p>What is not HTTP is rejected like a request whose body is still arriving, since nobody knows
    * where the next request would begin. If an answer has begun, the connection is closed instead.
    */
   private enum State {
@@ -146,7 +146,7 @@ final class HttpConnection extends ExchangeConnection {
 
   private void begin(HttpRequest request) {
     if (request.decoderResult().isFailure()) {
-      refuse(request.decoderResult().cause());
+      reject(request.decoderResult().cause());
       return;
     }
     state = State.RECEIVING;
@@ -172,7 +172,7 @@ final class HttpConnection extends ExchangeConnection {
 
   private void body(HttpContent content, Exchange current) {
     if (content.decoderResult().isFailure()) {
-      refuse(content.decoderResult().cause());
+      reject(content.decoderResult().cause());
       return;
     }
     if (content.content().isReadable()) {
@@ -187,7 +187,7 @@ final class HttpConnection extends ExchangeConnection {
 
   private void bodyEnd(Exchange current) {
     if (state == State.LINGERING) {
-      // The last piece itself was refused.
+      // The last piece itself was rejected.
       close();
       return;
     }
@@ -197,7 +197,7 @@ final class HttpConnection extends ExchangeConnection {
     more();
   }
 
-  private void refuse(@Nullable Throwable cause) {
+  private void reject(@Nullable Throwable cause) {
     boolean tooLong =
         cause instanceof TooLongHttpHeaderException || cause instanceof TooLongHttpLineException;
     HttpResponseStatus status =

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param hosts host names under which a server without TLS may be called. This stops pages whose
  *     own host name was made to resolve to the server's address
  * @param certificatesAreUsers whether a client certificate's common name identifies a user. The
- *     gateway does not support that, so it refuses requests that may rely on it
+ *     gateway does not support that, so it rejects requests that may rely on it
  */
 public record HttpOrigins(
     Set<String> origins, Set<String> hosts, BooleanSupplier certificatesAreUsers) {
@@ -39,7 +39,7 @@ public record HttpOrigins(
   }
 
   /** The answer to a request that is not allowed, or null. */
-  @Nullable Answer refusal(HttpRequest head, String path, @Nullable SSLSession tls) {
+  @Nullable Answer rejection(HttpRequest head, String path, @Nullable SSLSession tls) {
     HttpHeaders headers = head.headers();
     if (path.startsWith(Gateway.PREFIX)
         && !head.method().equals(HttpMethod.OPTIONS)

@@ -57,7 +57,7 @@ final class JsonAnswer {
             text.write(bytes, offset, length);
           }
         };
-    // Not closed after a refusal, because closing would write again.
+    // Not closed after a rejection, because closing would write again.
     Writer writer = new BufferedWriter(new OutputStreamWriter(counted, StandardCharsets.UTF_8));
     try {
       Json.print(message, writer);

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call that takes one message: the first JSON object of the body. The call begins when the body
- * is complete. A refusal waits for that too, so that the client can use the connection again.
+ * is complete. A rejection waits for that too, so that the client can use the connection again.
  */
 final class MessageExchange extends GatewayExchange {
-  private @Nullable Status refusal;
+  private @Nullable Status rejection;
 
   MessageExchange(
       Gateway gateway,
@@ -25,11 +25,11 @@ final class MessageExchange extends GatewayExchange {
 
   @Override
   public void body(ByteBuf piece) {
-    if (refusal == null && !replies.done()) {
+    if (rejection == null && !replies.done()) {
       try {
         objects.add(piece);
       } catch (StatusException e) {
-        refusal = e.getStatus();
+        rejection = e.getStatus();
         objects.clear();
       }
     }
@@ -38,8 +38,8 @@ final class MessageExchange extends GatewayExchange {
 
   @Override
   public void bodyEnd() {
-    if (refusal != null) {
-      replies.fail(refusal);
+    if (rejection != null) {
+      replies.fail(rejection);
     } else if (!replies.done()) {
       try {
         objects.end();

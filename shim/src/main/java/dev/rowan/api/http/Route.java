@@ -52,9 +52,9 @@ record Route(
     String readableFor = null;
     HttpOrigins access = site.access();
     if (access != null) {
-      Answer refusal = access.refusal(head, path, tls(ctx));
-      if (refusal != null) {
-        return fixed(refusal, null);
+      Answer rejection = access.rejection(head, path, tls(ctx));
+      if (rejection != null) {
+        return fixed(rejection, null);
       }
       readableFor = access.readableFor(headers);
       if (head.method().equals(HttpMethod.OPTIONS)) {
@@ -87,7 +87,7 @@ record Route(
   }
 
   /**
-   * Refuses a request and closes the connection. A client that violates HTTP once may do so with
+   * Rejects a request and closes the connection. A client that violates HTTP once may do so with
    * the next request too.
    */
   private static Route malformed(String text) {

@@ -104,8 +104,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       Caller caller = authenticator.caller(credentials);
       checks.size(command.request());
       sequencer.submit(new Command.Auth<>(command), caller, reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
@@ -114,8 +114,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       hashing.execute(() -> {
         try {
           task.run();
-        } catch (EtcdException refusal) {
-          reply.onError(refusal);
+        } catch (EtcdException rejection) {
+          reply.onError(rejection);
         } catch (RuntimeException e) {
           log.atError().setCause(e).log("a password could not be hashed or checked");
           reply.onError(EtcdError.INTERNAL.exception());
@@ -153,8 +153,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
           }
 
           @Override
-          public void refuse(EtcdException refusal) {
-            reply.onError(refusal);
+          public void reject(EtcdException rejection) {
+            reply.onError(rejection);
           }
         });
   }

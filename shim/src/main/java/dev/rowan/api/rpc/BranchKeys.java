@@ -24,7 +24,7 @@ final class BranchKeys {
 
   private BranchKeys() {}
 
-  /** Throws the refusal if the branch puts a key twice, or puts and deletes it. */
+  /** Throws the rejection if the branch puts a key twice, or puts and deletes it. */
   static void check(List<RequestOp> branch) {
     if (branch.size() > 1 || branch.stream().anyMatch(RequestOp::hasRequestTxn)) {
       collect(branch);
@@ -58,7 +58,7 @@ final class BranchKeys {
     for (ByteString key : failure.puts) {
       // Only one of the two branches runs, so both may put the same key.
       if (success.puts.contains(key)) {
-        refuseDeleted(key);
+        rejectDeleted(key);
       } else {
         put(key);
       }
@@ -71,10 +71,10 @@ final class BranchKeys {
     if (!puts.add(key)) {
       throw EtcdError.DUPLICATE_KEY.exception();
     }
-    refuseDeleted(key);
+    rejectDeleted(key);
   }
 
-  private void refuseDeleted(ByteString key) {
+  private void rejectDeleted(ByteString key) {
     for (DeleteRangeRequest deletion : deletions) {
       if (covers(deletion, key)) {
         throw EtcdError.DUPLICATE_KEY.exception();

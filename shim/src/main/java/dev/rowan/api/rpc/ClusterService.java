@@ -26,7 +26,7 @@ import java.util.TreeMap;
 /**
  * The Cluster service over a shared database. Its members are the running instances. An instance
  * joins by starting and leaves by stopping, and has no peers, so the calls that change members are
- * refused as etcd refuses impossible changes.
+ * rejected as etcd rejects impossible changes.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Identity identity;
@@ -100,24 +100,24 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> reply) {
-    reply.onError(refusal(request.getID(), EtcdError.TOO_FEW_MEMBERS));
+    reply.onError(rejection(request.getID(), EtcdError.TOO_FEW_MEMBERS));
   }
 
   /** CL-5. There are no peer URLs to change. */
   @Override
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> reply) {
-    reply.onError(refusal(request.getID(), EtcdError.NO_PEERS));
+    reply.onError(rejection(request.getID(), EtcdError.NO_PEERS));
   }
 
   /** CL-6. No instance is a learner. */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> reply) {
-    reply.onError(refusal(request.getID(), EtcdError.NO_LEARNER));
+    reply.onError(rejection(request.getID(), EtcdError.NO_LEARNER));
   }
 
-  private EtcdException refusal(long memberId, EtcdError ofAMember) {
+  private EtcdException rejection(long memberId, EtcdError ofAMember) {
     boolean known = members(instances.living()).containsKey(memberId);
     return (known ? ofAMember : EtcdError.MEMBER_NOT_FOUND).exception();
   }

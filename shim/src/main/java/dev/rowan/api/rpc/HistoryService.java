@@ -21,7 +21,7 @@ import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.history.PastStore;
+import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.resources.Resources;
 import io.grpc.Context;
@@ -45,7 +45,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private final KeyIndex index;
   private final ReadGate gate;
   private final Readers readers;
-  private final PastStore past;
+  private final HistoryStore history;
   private final Resources resources;
 
   public HistoryService(Store store, Authenticator authenticator) {
@@ -54,7 +54,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     this.index = store.index();
     this.gate = store.gate();
     this.readers = Readers.of(store, store.threads().history);
-    this.past = store.history();
+    this.history = store.history();
     this.resources = store.resources();
   }
 
@@ -63,7 +63,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     Asked asked =
         new Asked(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
-    read(asked, () -> past.range(request).setHeader(header()).build(), reply);
+    read(asked, () -> history.range(request).setHeader(header()).build(), reply);
   }
 
   @Override
@@ -71,7 +71,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     Asked asked =
         new Asked(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
-    read(asked, () -> past.changes(request).setHeader(header()).build(), reply);
+    read(asked, () -> history.changes(request).setHeader(header()).build(), reply);
   }
 
   @Override
@@ -89,7 +89,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         asked,
         permit -> {
           Predicate<ByteString> readable = authenticator.readablePrefixes(credentials);
-          stream.start(permit, past.manifests(request, readable));
+          stream.start(permit, history.manifests(request, readable));
         },
         reply);
   }
@@ -151,14 +151,14 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     whenCurrent(() -> read.accept(permit(asked, credentials)), reply);
   }
 
-  /** Runs a read once this instance is current, and answers its refusal. */
+  /** Runs a read once this instance is current, and answers its rejection. */
   private void whenCurrent(Runnable read, StreamObserver<?> reply) {
     Runnable answered =
         () -> {
           try {
             read.run();
-          } catch (EtcdException refusal) {
-            reply.onError(refusal);
+          } catch (EtcdException rejection) {
+            reply.onError(rejection);
           }
         };
     gate.whenCurrent(ReadGate.Read.of(answered, reply::onError));

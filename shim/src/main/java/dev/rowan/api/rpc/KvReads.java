@@ -182,12 +182,12 @@ record KvReads(
         return TxnApplier.read(request, new ReadView.Published(view, rows::read))
             .setHeader(identity.header(view.revision()))
             .build();
-      } catch (EtcdException refusal) {
+      } catch (EtcdException rejection) {
         boolean prunedMeanwhile =
-            refusal.error() == EtcdError.COMPACTED
+            rejection.error() == EtcdError.COMPACTED
                 && view.compactRevision() < index.view().compactRevision();
         if (!prunedMeanwhile || attempt == ATTEMPTS_MAX) {
-          throw refusal;
+          throw rejection;
         }
       }
     }
@@ -202,8 +202,8 @@ record KvReads(
         () -> {
           try {
             read.run();
-          } catch (EtcdException refusal) {
-            reply.onError(refusal);
+          } catch (EtcdException rejection) {
+            reply.onError(rejection);
           }
         };
     if (serializable && !authenticator.behind()) {

@@ -56,8 +56,8 @@ public final class KvService extends KVGrpc.KVImplBase {
     try {
       checks.range(request);
       reads.range(request, reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
@@ -69,22 +69,22 @@ public final class KvService extends KVGrpc.KVImplBase {
           request,
           checks.requestBytesMax() / 2,
           (ServerCallStreamObserver<RangeStreamResponse>) reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> reply) {
     if (!quota.allows(request)) {
-      quota.refuse(reply);
+      quota.reject(reply);
       return;
     }
     try {
       checks.put(request);
       submit(new Command.Put(request), request, reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
@@ -93,15 +93,15 @@ public final class KvService extends KVGrpc.KVImplBase {
     try {
       checks.deleteRange(request);
       submit(new Command.DeleteRange(request), request, reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
     if (!quota.allows(request)) {
-      quota.refuse(reply);
+      quota.reject(reply);
       return;
     }
     try {
@@ -111,8 +111,8 @@ public final class KvService extends KVGrpc.KVImplBase {
       } else {
         submit(new Command.Txn(request), request, reply);
       }
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
@@ -123,8 +123,8 @@ public final class KvService extends KVGrpc.KVImplBase {
           new Command.Compact(request),
           request,
           request.getPhysical() ? pruner.afterPruning(reply) : reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 

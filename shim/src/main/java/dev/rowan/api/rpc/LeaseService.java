@@ -46,15 +46,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private <R> void submit(Command<R> command, StreamObserver<R> reply) {
     try {
       sequencer.submit(command, authenticator.caller(Credentials.current()), reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
     if (!quota.allowsLease()) {
-      quota.refuse(reply);
+      quota.reject(reply);
       return;
     }
     LeaseGrantRequest.Builder grant =
@@ -65,8 +65,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     try {
       grantAnyId(grant, authenticator.caller(Credentials.current()), reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
@@ -84,7 +84,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
           @Override
           public void onError(Throwable t) {
-            if (t instanceof EtcdException refusal && refusal.error() == EtcdError.LEASE_EXISTS) {
+            if (t instanceof EtcdException rejection
+                && rejection.error() == EtcdError.LEASE_EXISTS) {
               grantAnyId(grant, caller, reply);
             } else {
               reply.onError(t);

@@ -118,11 +118,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         store
             .leadership()
             .moveTo(request.getTargetID())
-            .whenComplete((moved, refusal) -> {
-              if (refusal == null) {
+            .whenComplete((moved, rejection) -> {
+              if (rejection == null) {
                 answer(reply, MoveLeaderResponse.getDefaultInstance());
               } else {
-                reply.onError(refusal);
+                reply.onError(rejection);
               }
             });
   }
@@ -139,16 +139,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
               ? null
               : DowngradeVersion.target(request.getVersion());
       submit(new Command.Downgrade(request.getAction(), target), reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
   private <R> void submit(Command<R> command, StreamObserver<R> reply) {
     try {
       store.submit(command, authenticator.caller(Credentials.current()), reply);
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 

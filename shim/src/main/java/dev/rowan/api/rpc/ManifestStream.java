@@ -4,8 +4,8 @@ import dev.rowan.api.access.ReadPermit;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
+import dev.rowan.store.history.HistoryManifests;
 import dev.rowan.store.history.ManifestFile;
-import dev.rowan.store.history.PastManifests;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ final class ManifestStream {
   private @Nullable ReadPermit permit;
 
   /** Holds memory until the end of the call. */
-  private @Nullable PastManifests objects;
+  private @Nullable HistoryManifests objects;
 
   private @Nullable ManifestFile documents;
   private boolean running;
@@ -35,7 +35,7 @@ final class ManifestStream {
   }
 
   /** Begins, once the read is linearizable and permitted. */
-  void start(ReadPermit granted, PastManifests wanted) {
+  void start(ReadPermit granted, HistoryManifests wanted) {
     synchronized (this) {
       permit = granted;
       objects = wanted;
@@ -67,14 +67,14 @@ final class ManifestStream {
   private void runPiece() {
     try {
       readers.runPiece(_ -> piece(), new FailureOnly());
-    } catch (EtcdException refusal) {
+    } catch (EtcdException rejection) {
       end();
-      call.onError(refusal);
+      call.onError(rejection);
     }
   }
 
   private void end() {
-    PastManifests held;
+    HistoryManifests held;
     synchronized (this) {
       running = false;
       done = true;
@@ -88,7 +88,7 @@ final class ManifestStream {
   }
 
   private void piece() throws LogException {
-    PastManifests wanted = objects;
+    HistoryManifests wanted = objects;
     ReadPermit granted = permit;
     if (call.isCancelled() || wanted == null || granted == null) {
       end();
@@ -135,9 +135,9 @@ final class ManifestStream {
     }
 
     @Override
-    public void onError(Throwable refusal) {
+    public void onError(Throwable rejection) {
       end();
-      call.onError(refusal);
+      call.onError(rejection);
     }
 
     @Override

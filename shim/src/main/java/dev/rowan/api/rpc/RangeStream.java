@@ -79,9 +79,9 @@ final class RangeStream {
     }
     try {
       reads.readers().runPiece(_ -> sendWhileReady(), new FailureOnly());
-    } catch (EtcdException refusal) {
+    } catch (EtcdException rejection) {
       end();
-      call.onError(refusal);
+      call.onError(rejection);
     }
   }
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs reads that may ask the database, on the readers' threads. A database that doesn't answer
- * holds a thread for as long as its driver waits. The client doesn't wait for that: it is refused
+ * holds a thread for as long as its driver waits. The client doesn't wait for that: it is rejected
  * when the request's time is over without progress. Any thread.
  */
 public final class Readers {
@@ -32,7 +32,7 @@ public final class Readers {
   /**
    * Runs reads on the given threads.
    *
-   * @param executor refuses what it has no room for
+   * @param executor rejects what it has no room for
    */
   public Readers(Executor executor, Duration requestTimeout) {
     this.executor = executor;
@@ -42,7 +42,7 @@ public final class Readers {
   /** Runs reads on threads of a store, which rejects those that are late. */
   public static Readers of(Store store, Executor executor) {
     Readers readers = new Readers(executor, store.config().requestTimeout());
-    store.deadlines().add(readers::refuseLate);
+    store.deadlines().add(readers::rejectLate);
     return readers;
   }
 
@@ -68,14 +68,14 @@ public final class Readers {
     trace.enter(CallTrace.Stage.READ_DATABASE);
     try {
       runPiece(task, timed);
-    } catch (EtcdException refusal) {
+    } catch (EtcdException rejection) {
       var _ = timed.withdraw();
-      throw refusal;
+      throw rejection;
     }
   }
 
-  /** Refuses expired reads, as {@link Deadlines.Calls}. */
-  public long refuseLate(long nowNanos) {
+  /** Rejects expired reads, as {@link Deadlines.Calls}. */
+  public long rejectLate(long nowNanos) {
     return TimedCall.failLate(waiting, nowNanos);
   }
 
@@ -96,8 +96,8 @@ public final class Readers {
   private static <R> void runNow(Task<R> task, Reply<R> reply) {
     try {
       task.run(reply);
-    } catch (StatusRuntimeException refusal) {
-      reply.onError(refusal);
+    } catch (StatusRuntimeException rejection) {
+      reply.onError(rejection);
     } catch (LogException.Corrupt e) {
       log.atError().setCause(e).log("the store is damaged");
       reply.onError(EtcdError.CORRUPT.exception());

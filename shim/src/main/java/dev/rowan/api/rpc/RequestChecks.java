@@ -13,7 +13,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 
 /**
- * Checks that need nothing but the request (C-11: they come first). Each throws the refusal.
+ * Checks that need nothing but the request (C-11: they come first). Each throws the rejection.
  *
  * @param txnOpsMax {@code --max-txn-ops}
  * @param requestBytesMax {@code --max-request-bytes}

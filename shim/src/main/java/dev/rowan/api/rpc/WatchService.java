@@ -108,8 +108,9 @@ public final class WatchService {
             }
 
             @Override
-            public void refuse(EtcdException refusal) {
-              execute(streams -> reject(streams.currentRevision(), refusal.error().goText()));
+            public void reject(EtcdException rejection) {
+              execute(
+                  streams -> rejectWatcher(streams.currentRevision(), rejection.error().goText()));
             }
           });
     }
@@ -146,22 +147,22 @@ public final class WatchService {
       ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
       KeyRange range = KeyRange.of(key, request.getRangeEnd());
       if (request.getStartRevision() < 0) {
-        reject(current, EtcdError.COMPACTED.text());
+        rejectWatcher(current, EtcdError.COMPACTED.text());
         return;
       }
       try {
         authenticator.permitRead(credentials, key, request.getRangeEnd()).confirm();
-      } catch (EtcdException refusal) {
-        reject(current, refusal.error().goText());
+      } catch (EtcdException rejection) {
+        rejectWatcher(current, rejection.error().goText());
         return;
       }
       if (range.empty()) {
-        reject(current, "mvcc: watcher range is empty");
+        rejectWatcher(current, "mvcc: watcher range is empty");
         return;
       }
       long id = stream.idFor(request.getWatchId());
       if (stream.watcher(id) != null) {
-        reject(current, "mvcc: duplicate watch ID provided on the WatchStream");
+        rejectWatcher(current, "mvcc: duplicate watch ID provided on the WatchStream");
         return;
       }
       long start = request.getStartRevision() == 0 ? current + 1 : request.getStartRevision();
@@ -169,7 +170,7 @@ public final class WatchService {
       streams.add(new Watcher(stream, id, range, options(request), start));
     }
 
-    private void reject(long currentRevision, String reason) {
+    private void rejectWatcher(long currentRevision, String reason) {
       stream.send(
           created(currentRevision, WatchStream.NO_WATCHER)
               .setCanceled(true)

@@ -9,9 +9,9 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.StoppedStore;
-import dev.rowan.store.history.PastImage;
-import dev.rowan.store.history.PastRefusal;
-import dev.rowan.store.history.PastStore;
+import dev.rowan.store.history.HistoryImage;
+import dev.rowan.store.history.HistoryRejection;
+import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.index.KeyIndexView;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -56,8 +56,8 @@ public final class Export {
             at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from);
         TempFile temp = TempFile.open(folder, 2 * store.log().size().bytesInUse())) {
       RevisionLog log = store.log();
-      PastImage image = at == null ? null : PastImage.of(log, at);
-      KeyIndexView view = image == null ? PastStore.index(log).view() : image.view();
+      HistoryImage image = at == null ? null : HistoryImage.of(log, at);
+      KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
       long cluster = log.head().clusterId();
       Identity identity = Identity.of(cluster, Identity.memberId(cluster, "default"), TERM);
       SnapshotFile snapshot = new SnapshotFile(temp, view, identity);
@@ -74,7 +74,7 @@ public final class Export {
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
-      throw new CommandException(PastRefusal.textOf(e), e);
+      throw new CommandException(HistoryRejection.textOf(e), e);
     } catch (IOException e) {
       throw new CommandException("writing " + file + ": " + e, e);
     } catch (UncheckedIOException e) {

@@ -65,7 +65,7 @@ public final class Restore {
         });
   }
 
-  /** A number for the restored state. Members with another one refuse to work together. */
+  /** A number for the restored state. Members with another one reject to work together. */
   private static long token(Path content, long bytes, long bumpRevision) throws IOException {
     long token = Checksum.token(content, bytes) + bumpRevision;
     return Math.max(1, token & Long.MAX_VALUE);

@@ -71,7 +71,7 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /**
-   * Refuses a store that isn't empty, before a long download for it. Creates nothing. {@link #open}
+   * Rejects a store that isn't empty, before a long download for it. Creates nothing. {@link #open}
    * checks again.
    *
    * @throws LogException.Conflict if it isn't empty

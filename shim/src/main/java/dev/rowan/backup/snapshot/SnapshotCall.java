@@ -81,9 +81,9 @@ final class SnapshotCall {
     call.onCompleted();
   }
 
-  void fail(RuntimeException refusal) {
+  void fail(RuntimeException rejection) {
     if (!call.isCancelled()) {
-      call.onError(refusal);
+      call.onError(rejection);
     }
   }
 }

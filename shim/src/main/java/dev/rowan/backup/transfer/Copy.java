@@ -14,8 +14,8 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.StoppedStore;
-import dev.rowan.store.history.PastImage;
-import dev.rowan.store.history.PastRefusal;
+import dev.rowan.store.history.HistoryImage;
+import dev.rowan.store.history.HistoryRejection;
 import io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,7 @@ public final class Copy {
       if (at == null) {
         source.scan(Long.MAX_VALUE, reading);
       } else {
-        PastImage.of(source, at).scan(reading);
+        HistoryImage.of(source, at).scan(reading);
       }
       Head head = reading.head;
       if (head == null) {
@@ -55,7 +55,7 @@ public final class Copy {
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (StatusRuntimeException e) {
-      throw new CommandException(PastRefusal.textOf(e), e);
+      throw new CommandException(HistoryRejection.textOf(e), e);
     }
   }
 

@@ -39,7 +39,7 @@ public final class KineImport {
   }
 
   /**
-   * The same, but refuses a kine that still writes: what it wrote after the import would be lost.
+   * The same, but rejects a kine that still writes: what it wrote after the import would be lost.
    *
    * @param quiet for how long nothing may be written
    */

@@ -99,7 +99,7 @@ public final class LiveImport {
       }
       return true;
     } catch (StatusException e) {
-      return refused(etcd, e);
+      return rejected(etcd, e);
     } catch (TimeoutException e) {
       throw new CommandException(
           "a snapshot at " + etcd + ": nothing came for " + PART_SECONDS + " s", e);
@@ -112,7 +112,7 @@ public final class LiveImport {
   }
 
   /** Returns false if the user may not take snapshots, but perhaps read keys. Else throws. */
-  private static boolean refused(LiveEtcd etcd, StatusException e) throws CommandException {
+  private static boolean rejected(LiveEtcd etcd, StatusException e) throws CommandException {
     if (LiveEtcd.notServed(e.getStatus())) {
       throw new CommandException(
           etcd

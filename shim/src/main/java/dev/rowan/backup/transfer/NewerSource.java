@@ -24,7 +24,7 @@ public final class NewerSource {
   private NewerSource() {}
 
   /**
-   * Refuses a store whose source was written to after the import. Ignores a source that can't be
+   * Rejects a store whose source was written to after the import. Ignores a source that can't be
    * read: it may be deleted, or in use.
    *
    * @param store where the state was read

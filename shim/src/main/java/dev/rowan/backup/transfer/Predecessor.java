@@ -35,7 +35,7 @@ public final class Predecessor {
   private Predecessor() {}
 
   /**
-   * Refuses to begin an empty store at an endpoint where there is data of etcd or kine.
+   * Rejects to begin an empty store at an endpoint where there is data of etcd or kine.
    *
    * @throws StartException naming the command that moves the data
    */
@@ -52,7 +52,7 @@ public final class Predecessor {
   }
 
   /**
-   * Refuses to begin an empty store if kine's database has its data, or a store that replaced it.
+   * Rejects to begin an empty store if kine's database has its data, or a store that replaced it.
    *
    * @param store where the empty store would begin
    */

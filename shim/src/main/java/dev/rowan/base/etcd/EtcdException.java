@@ -2,7 +2,7 @@ package dev.rowan.base.etcd;
 
 import io.grpc.StatusRuntimeException;
 
-/** Refuses a request with one of etcd's errors. gRPC sends its status unchanged. */
+/** Rejects a request with one of etcd's errors. gRPC sends its status unchanged. */
 public final class EtcdException extends StatusRuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -17,7 +17,7 @@ public final class EtcdException extends StatusRuntimeException {
     return error;
   }
 
-  /** Skips the stack trace: a refusal is a normal answer, and there may be many a second. */
+  /** Skips the stack trace: a rejection is a normal answer, and there may be many a second. */
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

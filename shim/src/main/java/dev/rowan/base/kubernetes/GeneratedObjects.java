@@ -5,7 +5,7 @@ import java.util.Set;
 
 /**
  * Objects that Kubernetes makes itself, or that only record or order something: to apply them again
- * is useless, refused or harmful.
+ * is useless, rejected or harmful.
  */
 final class GeneratedObjects {
   private static final Set<String> KINDS =

@@ -45,7 +45,7 @@ final class ManifestOrder {
           "CronJob",
           "HorizontalPodAutoscaler");
 
-  /** These may refuse or change what is applied after them, or need a workload that runs. */
+  /** These may reject or change what is applied after them, or need a workload that runs. */
   private static final List<String> LAST =
       List.of(
           "APIService",

@@ -66,7 +66,7 @@ public final class Manifests {
   private final Set<String> unreadable = new TreeSet<>();
 
   /**
-   * @param showSecrets whether Secrets have their values. Without, kube-apiserver refuses them.
+   * @param showSecrets whether Secrets have their values. Without, kube-apiserver rejects them.
    */
   public Manifests(boolean showSecrets) {
     this.showSecrets = showSecrets;

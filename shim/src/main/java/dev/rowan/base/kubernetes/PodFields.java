@@ -11,7 +11,7 @@ final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
   /**
-   * The node may be gone. Ephemeral containers are refused, and so are values that the pod's
+   * The node may be gone. Ephemeral containers are rejected, and so are values that the pod's
    * classes no longer have.
    */
   private static final Set<String> FIELDS =

@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Removes the fields that kube-apiserver and controllers set, and that they may refuse. */
+/** Removes the fields that kube-apiserver and controllers set, and that they may reject. */
 final class ServerFields {
   static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
 

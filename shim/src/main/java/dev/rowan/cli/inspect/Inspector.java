@@ -32,11 +32,11 @@ public final class Inspector {
     boolean deleted = asked.question() instanceof Inspection.Question.Deleted;
     List<KeyNames.Keys> searched = new ArrayList<>();
     CommandException denied = null;
-    try (PastSource source = PastSource.open(asked.store())) {
+    try (HistorySource source = HistorySource.open(asked.store())) {
       Inspection known = asked;
       for (KeyNames.Keys keys : KeyNames.of(asked.keys(), deleted)) {
         try {
-          PastPages pages = new PastPages(source, known, keys).known(notes);
+          HistoryPages pages = new HistoryPages(source, known, keys).known(notes);
           known = pages.asked();
           if (print(pages, out, redirected, notes)) {
             return;
@@ -55,7 +55,7 @@ public final class Inspector {
 
   /** Prints what is found of these keys. Returns false if that is nothing. */
   private static boolean print(
-      PastPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
+      HistoryPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws CommandException {
     return pages.asked().output() == Inspection.Output.MANIFEST
         ? printManifests(pages, out, notes)
@@ -64,7 +64,7 @@ public final class Inspector {
 
   /** Prints manifests, and notes their comments: what is left out or hidden. */
   private static boolean printManifests(
-      PastPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
+      HistoryPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
     boolean[] found = {false};
     Map<String, Integer> comments = new LinkedHashMap<>();
     pages.manifests(yaml -> {
@@ -79,7 +79,7 @@ public final class Inspector {
     return found[0];
   }
 
-  private static boolean printRows(PastPages pages, Consumer<String> out, boolean redirected)
+  private static boolean printRows(HistoryPages pages, Consumer<String> out, boolean redirected)
       throws CommandException {
     Printing printing = new Printing(pages, out, redirected);
     pages.forEach(printing.form(), printing);
@@ -88,12 +88,12 @@ public final class Inspector {
 
   /** Begins the output with the first row, so that other keys can be tried if there is none. */
   private static final class Printing implements Consumer<HistoryRow> {
-    private final PastPages pages;
+    private final HistoryPages pages;
     private final Consumer<String> out;
     private final boolean redirected;
     private @Nullable RowPrinter printer;
 
-    Printing(PastPages pages, Consumer<String> out, boolean redirected) {
+    Printing(HistoryPages pages, Consumer<String> out, boolean redirected) {
       this.pages = pages;
       this.out = out;
       this.redirected = redirected;

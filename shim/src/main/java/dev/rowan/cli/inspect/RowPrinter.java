@@ -50,7 +50,7 @@ interface RowPrinter {
               time(row),
               row.getKv().getModRevision(),
               change(row),
-              VisibleText.of(PastPages.name(row))));
+              VisibleText.of(HistoryPages.name(row))));
     }
   }
 
@@ -82,7 +82,7 @@ interface RowPrinter {
         out.accept(
             "# %s, revision %d, %s%s%n"
                 .formatted(
-                    VisibleText.of(PastPages.name(row)),
+                    VisibleText.of(HistoryPages.name(row)),
                     row.getKv().getModRevision(),
                     time(row),
                     row.getDeleted() ? ", deleted" : ""));
@@ -101,7 +101,7 @@ interface RowPrinter {
     public void print(HistoryRow row) {
       KeyValue kv = row.getKv();
       JsonObject line = new JsonObject();
-      line.addProperty("key", PastPages.name(row));
+      line.addProperty("key", HistoryPages.name(row));
       line.addProperty("revision", kv.getModRevision());
       if (row.getTimeMs() != 0) {
         line.addProperty("time", Instant.ofEpochMilli(row.getTimeMs()).toString());

@@ -1,7 +1,6 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.telemetry.metrics.CallTracers;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -112,7 +111,7 @@ public final class ClientPort implements AutoCloseable {
         .directExecutor()
         .protocolNegotiator(new Negotiator(setup, memory, config.limits().messageBytesMax()))
         .intercept(new ClientVersionCheck())
-        .intercept(new AnswerGuard())
+        .intercept(new ResponseGuard())
         .fallbackHandlerRegistry(methods);
     calls.forEach(builder::addStreamTracerFactory);
     InternalNettyServerBuilder.setStatsEnabled(builder, false);
@@ -131,7 +130,7 @@ public final class ClientPort implements AutoCloseable {
   /** Starts to serve gRPC, beginning with the clients that wait. Called once. */
   public void begin(List<ServerServiceDefinition> services) {
     List<ServerServiceDefinition> all = new ArrayList<>(services);
-    all.add(ServerInterceptors.intercept(health.getHealthService(), new HealthRefusals()));
+    all.add(ServerInterceptors.intercept(health.getHealthService(), new HealthRejections()));
     tracers.expect(all);
     methods.serve(all);
     held.release();

@@ -10,7 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Refuses a call whose {@code client-api-version} is not UTF-8 (C-7), as etcd does. It reads the
+ * Rejects a call whose {@code client-api-version} is not UTF-8 (C-7), as etcd does. It reads the
  * raw bytes, because gRPC's own ASCII header replaces invalid ones.
  *
  * <p>Another header that etcd checks, {@code hasleader}, matters only in a quorum. An instance over

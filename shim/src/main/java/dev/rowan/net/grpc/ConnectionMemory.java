@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Memory that one gRPC connection takes: open streams, incomplete messages, and answers that the
- * client has not read. The server cannot refuse this memory when it is needed, since an answer must
+ * client has not read. The server cannot reject this memory when it is needed, since an answer must
  * be kept until its client reads it. Instead, when all connections together hold too much, the one
  * that holds the most is cut. A client that reads its answers holds little.
  *

@@ -18,7 +18,7 @@ public record Limits(int txnOpsMax, int requestBytesMax, int streamsMax) {
     return requestBytesMax + OVERHEAD_BYTES;
   }
 
-  /** Refuses a message that is too large, in the words of etcd's gRPC library (C-9). */
+  /** Rejects a message that is too large, in the words of etcd's gRPC library (C-9). */
   public static Status tooLarge(long bytes, int bytesMax) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "grpc: received message larger than max (" + bytes + " vs. " + bytesMax + ")");

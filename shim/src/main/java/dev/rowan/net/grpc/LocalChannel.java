@@ -1,7 +1,6 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.telemetry.metrics.CallTracers;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
@@ -40,7 +39,7 @@ public final class LocalChannel implements AutoCloseable {
    * Opens a channel to services.
    *
    * @param services as the port serves them, with their interceptors
-   * @param messageBytesMax size of the largest request; larger ones are refused as on the port
+   * @param messageBytesMax size of the largest request; larger ones are rejected as on the port
    * @param tracers observe the calls; {@link CallTracers#none} if the calls are part of others
    * @param interceptor runs on the caller's side of each call
    */

@@ -54,70 +54,70 @@ final class MalformedMessages {
     }
   }
 
-  /** The same method, which refuses malformed messages. */
-  static <Q, R> ServerMethodDefinition<Object, R> refusing(ServerMethodDefinition<Q, R> method) {
+  /** The same method, which rejects malformed messages. */
+  static <Q, R> ServerMethodDefinition<Object, R> rejecting(ServerMethodDefinition<Q, R> method) {
     MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
     Marshaller<Object> lenient = new Lenient<>(descriptor.getRequestMarshaller());
     return ServerMethodDefinition.create(
         descriptor.toBuilder(lenient, descriptor.getResponseMarshaller()).build(),
-        refusing(method.getServerCallHandler()));
+        rejecting(method.getServerCallHandler()));
   }
 
-  private static <Q, R> ServerCallHandler<Object, R> refusing(ServerCallHandler<Q, R> handler) {
+  private static <Q, R> ServerCallHandler<Object, R> rejecting(ServerCallHandler<Q, R> handler) {
     return (call, headers) -> {
-      Refusable<Q, R> refusable = new Refusable<>(call);
-      return new Refusing<>(refusable, handler.startCall(refusable, headers));
+      Rejectable<Q, R> rejectable = new Rejectable<>(call);
+      return new Rejecting<>(rejectable, handler.startCall(rejectable, headers));
     };
   }
 
-  /** A call that looks cancelled to its service once it is refused. */
-  private static final class Refusable<Q, R>
+  /** A call that looks cancelled to its service once it is rejected. */
+  private static final class Rejectable<Q, R>
       extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
-    private volatile boolean refused;
+    private volatile boolean rejected;
 
     /** Only the types of requests differ, which a call never sees. */
     @SuppressWarnings("unchecked")
-    Refusable(ServerCall<Object, R> call) {
+    Rejectable(ServerCall<Object, R> call) {
       super((ServerCall<Q, R>) (ServerCall<?, R>) call);
     }
 
-    void refuse(Status answer) {
-      refused = true;
+    void reject(Status answer) {
+      rejected = true;
       delegate().close(answer, new Metadata());
     }
 
     @Override
     public boolean isCancelled() {
-      return refused || super.isCancelled();
+      return rejected || super.isCancelled();
     }
 
     @Override
     public void sendHeaders(Metadata headers) {
-      if (!refused) {
+      if (!rejected) {
         super.sendHeaders(headers);
       }
     }
 
     @Override
     public void sendMessage(R message) {
-      if (!refused) {
+      if (!rejected) {
         super.sendMessage(message);
       }
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (!refused) {
+      if (!rejected) {
         super.close(status, trailers);
       }
     }
   }
 
-  private static final class Refusing<Q> extends ServerCall.Listener<Object> {
-    private final Refusable<Q, ?> call;
+  private static final class Rejecting<Q> extends ServerCall.Listener<Object> {
+    private final Rejectable<Q, ?> call;
     private final ServerCall.Listener<Q> listener;
 
-    Refusing(Refusable<Q, ?> call, ServerCall.Listener<Q> listener) {
+    Rejecting(Rejectable<Q, ?> call, ServerCall.Listener<Q> listener) {
       this.call = call;
       this.listener = listener;
     }
@@ -126,37 +126,37 @@ final class MalformedMessages {
     @SuppressWarnings("unchecked")
     public void onMessage(Object message) {
       if (message instanceof Malformed malformed) {
-        call.refuse(malformed.answer());
+        call.reject(malformed.answer());
         listener.onCancel();
-      } else if (!call.refused) {
+      } else if (!call.rejected) {
         listener.onMessage((Q) message);
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!call.refused) {
+      if (!call.rejected) {
         listener.onHalfClose();
       }
     }
 
     @Override
     public void onCancel() {
-      if (!call.refused) {
+      if (!call.rejected) {
         listener.onCancel();
       }
     }
 
     @Override
     public void onComplete() {
-      if (!call.refused) {
+      if (!call.rejected) {
         listener.onComplete();
       }
     }
 
     @Override
     public void onReady() {
-      if (!call.refused) {
+      if (!call.rejected) {
         listener.onReady();
       }
     }

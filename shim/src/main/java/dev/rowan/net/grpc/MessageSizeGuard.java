@@ -14,7 +14,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Refuses a message that is larger than the limit with etcd's text, which clients match. gRPC's own
+ * Rejects a message that is larger than the limit with etcd's text, which clients match. gRPC's own
  * check has another text, and nothing above it can change that.
  *
  * <p>Also counts the streams of the connection, and the messages of which only a part has arrived,
@@ -115,7 +115,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
       Messages read = stream.getProperty(messages);
       long length = read.read(data);
       if (length >= 0) {
-        refuse(ctx, stream, length);
+        reject(ctx, stream, length);
         return data.readableBytes() + padding;
       }
     }
@@ -123,7 +123,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
   }
 
   /** Answers the client, cancels the call, and drops what still arrives of it. */
-  private void refuse(ChannelHandlerContext ctx, Http2Stream stream, long length)
+  private void reject(ChannelHandlerContext ctx, Http2Stream stream, long length)
       throws Http2Exception {
     Http2Headers status = new DefaultHttp2Headers();
     if (!stream.isHeadersSent()) {

@@ -8,7 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Refuses requests that are too large (C-9) on a {@link LocalChannel}, where messages are objects
+ * Rejects requests that are too large (C-9) on a {@link LocalChannel}, where messages are objects
  * and {@link MessageSizeGuard} has no bytes to count.
  */
 final class MessageSizeLimit implements ServerInterceptor {
@@ -24,11 +24,11 @@ final class MessageSizeLimit implements ServerInterceptor {
     return new Limited<>(call, next.startCall(call, headers));
   }
 
-  /** Cancels the service's call once a message is refused, and drops what follows. */
+  /** Cancels the service's call once a message is rejected, and drops what follows. */
   private final class Limited<Q, R>
       extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, R> call;
-    private boolean refused;
+    private boolean rejected;
 
     Limited(ServerCall<Q, R> call, ServerCall.Listener<Q> service) {
       super(service);
@@ -38,42 +38,42 @@ final class MessageSizeLimit implements ServerInterceptor {
     @Override
     public void onMessage(Q message) {
       int bytes = message instanceof MessageLite lite ? lite.getSerializedSize() : 0;
-      if (refused) {
+      if (rejected) {
         return;
       }
       if (bytes <= messageBytesMax) {
         super.onMessage(message);
         return;
       }
-      refused = true;
+      rejected = true;
       super.onCancel();
       call.close(Limits.tooLarge(bytes, messageBytesMax), new Metadata());
     }
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!rejected) {
         super.onHalfClose();
       }
     }
 
     @Override
     public void onReady() {
-      if (!refused) {
+      if (!rejected) {
         super.onReady();
       }
     }
 
     @Override
     public void onCancel() {
-      if (!refused) {
+      if (!rejected) {
         super.onCancel();
       }
     }
 
     @Override
     public void onComplete() {
-      if (!refused) {
+      if (!rejected) {
         super.onComplete();
       }
     }

@@ -20,7 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods of a gRPC server. Calls to any other method are refused in the words of etcd's gRPC
+ * The methods of a gRPC server. Calls to any other method are rejected in the words of etcd's gRPC
  * library. The client port opens before its services exist, and {@link HeldConnections} keeps calls
  * away until then. Safe for any thread.
  */
@@ -35,7 +35,7 @@ final class ServedMethods extends HandlerRegistry {
       names.add(service.getServiceDescriptor().getName());
       for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
         all.put(
-            method.getMethodDescriptor().getFullMethodName(), MalformedMessages.refusing(method));
+            method.getMethodDescriptor().getFullMethodName(), MalformedMessages.rejecting(method));
       }
     }
     services = Set.copyOf(names);
@@ -45,10 +45,10 @@ final class ServedMethods extends HandlerRegistry {
   @Override
   public ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
     ServerMethodDefinition<?, ?> served = methods.get(method);
-    return served == null ? refusal(method) : served;
+    return served == null ? rejection(method) : served;
   }
 
-  private ServerMethodDefinition<?, ?> refusal(String method) {
+  private ServerMethodDefinition<?, ?> rejection(String method) {
     String service = String.valueOf(MethodDescriptor.extractFullServiceName(method));
     String name = MethodDescriptor.extractBareMethodName(method);
     String text =

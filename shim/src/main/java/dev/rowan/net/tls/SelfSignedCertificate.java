@@ -85,7 +85,7 @@ final class SelfSignedCertificate {
         .log("made a self-signed certificate");
   }
 
-  /** Refuses half a pair, unless it is a certificate that this class made. */
+  /** Rejects half a pair, unless it is a certificate that this class made. */
   private static void checkReplaceable(Path certFile, Path keyFile) throws IOException {
     for (Path file : List.of(certFile, keyFile)) {
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS) && !isOwnCertificate(file)) {

@@ -57,7 +57,7 @@ final class AnswerCodec {
   static Answer encode(Object outcome) {
     Answer.Builder to = Answer.newBuilder();
     switch (outcome) {
-      case EtcdException refusal -> to.setRefusal(refusal.error().name());
+      case EtcdException rejection -> to.setRefusal(rejection.error().name());
       case MessageLite response -> to.setResponse(response.toByteString());
       case AuthCommand.LoggedIn loggedIn -> to.setLoggedIn(encode(loggedIn));
       case Boolean done -> to.setDone(done);
@@ -100,7 +100,7 @@ final class AnswerCodec {
     return switch (from.getOutcomeCase()) {
       case RESPONSE -> parser(command).parseFrom(from.getResponse().concat(ownHeader));
       case LOGGED_IN -> decode(from.getLoggedIn(), identity);
-      case REFUSAL -> refusal(from.getRefusal());
+      case REFUSAL -> rejection(from.getRefusal());
       case DONE -> from.getDone();
       case OUTCOME_NOT_SET -> throw new InvalidProtocolBufferException("an answer without outcome");
     };
@@ -114,7 +114,7 @@ final class AnswerCodec {
         from.getToken());
   }
 
-  private static EtcdException refusal(String name) {
+  private static EtcdException rejection(String name) {
     try {
       EtcdError error = EtcdError.valueOf(name);
       // The leader stops, not this member, and may have carried the command out.

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * waiting    put a, put b, grant c      one call takes them all
  * sent       at the leader: one batch, the log's position 8
- * arrived    reply: a at revision 12, b at 13, c refused; position 8. This member's index is at 7
+ * arrived    reply: a at revision 12, b at 13, c rejected; position 8. This member's index is at 7
  * answered   the index is published at 8
  * </pre>
  *
@@ -197,8 +197,8 @@ final class CommandForwarder implements Forwarding {
     var _ =
         sequencer
             .sync(position, false)
-            .whenComplete((reached, refusal) -> {
-              if (refusal == null) {
+            .whenComplete((reached, rejection) -> {
+              if (rejection == null) {
                 published(reached);
               }
               send();
@@ -221,8 +221,8 @@ final class CommandForwarder implements Forwarding {
   private <R> void answer(QueuedCommand<R> queued, Answer answer, ByteString ownHeader) {
     try {
       Object outcome = AnswerCodec.decode(answer, queued.command(), identity, ownHeader);
-      if (outcome instanceof EtcdException refusal) {
-        queued.fail(refusal);
+      if (outcome instanceof EtcdException rejection) {
+        queued.fail(rejection);
       } else {
         queued.respond((R) outcome);
       }
@@ -257,14 +257,14 @@ final class CommandForwarder implements Forwarding {
   }
 
   @Override
-  public long refuseLate(long nowNanos) {
+  public long rejectLate(long nowNanos) {
     commands.resume();
     ForwardedCommands.Open open = commands.open();
     for (QueuedCommand<?> queued : open.waiting()) {
-      refuseLate(queued, nowNanos, open, EtcdError.NO_LEADER_IN_TIME);
+      rejectLate(queued, nowNanos, open, EtcdError.NO_LEADER_IN_TIME);
     }
     for (QueuedCommand<?> queued : open.sent()) {
-      refuseLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
+      rejectLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
     goOn();
     // Commands that paused after a failed call go on at the next check.
@@ -272,11 +272,11 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Refuses an expired request with etcd's error for the cause (C-10).
+   * Rejects an expired request with etcd's error for the cause (C-10).
    *
    * @param leaderless if no leader is known
    */
-  private void refuseLate(
+  private void rejectLate(
       QueuedCommand<?> queued, long nowNanos, ForwardedCommands.Open open, EtcdError leaderless) {
     if (queued.deadlineNanos() - nowNanos > 0) {
       return;

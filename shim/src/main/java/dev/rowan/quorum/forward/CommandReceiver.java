@@ -89,8 +89,8 @@ final class CommandReceiver {
           }
 
           @Override
-          public void onError(Throwable refusal) {
-            answers.put(place, refusal);
+          public void onError(Throwable rejection) {
+            answers.put(place, rejection);
           }
 
           @Override

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Refuses calls that require a leader, by {@code hasleader: true} in their metadata, while there is
+ * Rejects calls that require a leader, by {@code hasleader: true} in their metadata, while there is
  * none (C-7). Streams end later, because their clients must start again: after three checks, one
  * each election timeout, that found no leader. Safe for any thread.
  */

@@ -59,7 +59,7 @@ final class MemberDecisions {
       return answer(EtcdError.NOT_LEADER);
     }
     // Without a majority the read index below would not be answered.
-    if (check.refusal(change, membership.view()) == EtcdError.UNHEALTHY) {
+    if (check.rejection(change, membership.view()) == EtcdError.UNHEALTHY) {
       return answer(EtcdError.UNHEALTHY);
     }
     return raft.readIndex()
@@ -70,20 +70,20 @@ final class MemberDecisions {
 
   /** Every earlier change is applied here by now. */
   private CompletableFuture<MemberAnswer> decideNow(MemberChange change) {
-    EtcdError refusal = check.refusal(change, membership.view());
-    if (refusal != null) {
-      return answer(refusal);
+    EtcdError rejection = check.rejection(change, membership.view());
+    if (rejection != null) {
+      return answer(rejection);
     }
     return proposals
         .propose(change)
         .thenCompose(outcome -> decided(change, outcome))
-        .exceptionally(thrown -> refused(MemberProposals.refusal(thrown).error()));
+        .exceptionally(thrown -> rejected(MemberProposals.rejection(thrown).error()));
   }
 
   private CompletableFuture<MemberAnswer> decided(MemberChange change, MemberList.Outcome outcome) {
-    EtcdError refusal = outcome.refusal();
-    if (refusal != null) {
-      return answer(refusal);
+    EtcdError rejection = outcome.rejection();
+    if (rejection != null) {
+      return answer(rejection);
     }
     MemberAnswer answer =
         MemberAnswer.newBuilder().setMembers(outcome.memberList().toProto()).build();
@@ -106,11 +106,11 @@ final class MemberDecisions {
     return settled.thenApply(done -> answer);
   }
 
-  private static CompletableFuture<MemberAnswer> answer(EtcdError refusal) {
-    return CompletableFuture.completedFuture(refused(refusal));
+  private static CompletableFuture<MemberAnswer> answer(EtcdError rejection) {
+    return CompletableFuture.completedFuture(rejected(rejection));
   }
 
-  private static MemberAnswer refused(EtcdError refusal) {
-    return MemberAnswer.newBuilder().setRefusal(refusal.name()).build();
+  private static MemberAnswer rejected(EtcdError rejection) {
+    return MemberAnswer.newBuilder().setRefusal(rejection.name()).build();
   }
 }

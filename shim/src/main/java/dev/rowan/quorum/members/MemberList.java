@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byId the members, in the order of their unsigned ids
  * @param removed ids of removed members, which can't be used again
- * @param changes number of changes until here, refused ones included; 0 before the first members
+ * @param changes number of changes until here, rejected ones included; 0 before the first members
  */
 public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long changes) {
 
@@ -31,9 +31,9 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   /**
    * The result of a change.
    *
-   * @param refusal null if the change was made
+   * @param rejection null if the change was made
    */
-  record Outcome(@Nullable EtcdError refusal, MemberList memberList) {}
+  record Outcome(@Nullable EtcdError rejection, MemberList memberList) {}
 
   /** The members that a new cluster begins with. */
   static MemberList first(Collection<Member> members) {
@@ -116,22 +116,22 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   /** All first members propose the same list, so the first proposal counts. */
   private Outcome begin(Members first) {
     return begun()
-        ? refused(EtcdError.MEMBER_EXISTS)
+        ? rejected(EtcdError.MEMBER_EXISTS)
         : new Outcome(null, new MemberList(sorted(first.getMembersList()), Set.of(), 1));
   }
 
   private Outcome add(Member member, int learnersMax) {
     if (!begun() || removed.contains(member.getId())) {
-      return refused(EtcdError.MEMBER_NOT_FOUND);
+      return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (byId.containsKey(member.getId())) {
-      return refused(EtcdError.MEMBER_EXISTS);
+      return rejected(EtcdError.MEMBER_EXISTS);
     }
     if (hasUrlOfAnother(member)) {
-      return refused(EtcdError.PEER_URL_EXISTS);
+      return rejected(EtcdError.PEER_URL_EXISTS);
     }
     if (member.getLearner() && byId.size() - voters().size() >= learnersMax) {
-      return refused(EtcdError.TOO_MANY_LEARNERS);
+      return rejected(EtcdError.TOO_MANY_LEARNERS);
     }
     return changed(member);
   }
@@ -139,7 +139,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   private Outcome publish(Member published) {
     Member known = byId.get(published.getId());
     return known == null
-        ? refused(EtcdError.MEMBER_NOT_FOUND)
+        ? rejected(EtcdError.MEMBER_NOT_FOUND)
         : changed(
             known.toBuilder()
                 .setName(published.getName())
@@ -152,10 +152,10 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   private Outcome update(Member updated) {
     Member known = byId.get(updated.getId());
     if (known == null) {
-      return refused(EtcdError.MEMBER_NOT_FOUND);
+      return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (hasUrlOfAnother(updated)) {
-      return refused(EtcdError.PEER_URL_EXISTS);
+      return rejected(EtcdError.PEER_URL_EXISTS);
     }
     return changed(
         known.toBuilder().clearPeerUrls().addAllPeerUrls(updated.getPeerUrlsList()).build());
@@ -164,20 +164,20 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   private Outcome promote(long id) {
     Member known = byId.get(id);
     if (known == null) {
-      return refused(EtcdError.MEMBER_NOT_FOUND);
+      return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     return known.getLearner()
         ? changed(known.toBuilder().setLearner(false).build())
-        : refused(EtcdError.NO_LEARNER);
+        : rejected(EtcdError.NO_LEARNER);
   }
 
   /** A voter that has run must remain. An etcd that removes its last one ends itself. */
   private Outcome remove(long id) {
     if (!byId.containsKey(id)) {
-      return refused(EtcdError.MEMBER_NOT_FOUND);
+      return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (voters().stream().filter(voter -> voter.getId() != id).noneMatch(MemberList::started)) {
-      return refused(EtcdError.TOO_FEW_MEMBERS);
+      return rejected(EtcdError.TOO_FEW_MEMBERS);
     }
     SortedMap<Long, Member> left = sorted(byId.values());
     left.remove(id);
@@ -193,7 +193,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
             other -> !Collections.disjoint(other.getPeerUrlsList(), member.getPeerUrlsList()));
   }
 
-  private Outcome refused(EtcdError error) {
+  private Outcome rejected(EtcdError error) {
     return new Outcome(error, begun() ? new MemberList(byId, removed, changes + 1) : this);
   }
 
@@ -207,7 +207,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   private Outcome alone(long id) {
     Member self = byId.get(id);
     if (self == null) {
-      return refused(EtcdError.MEMBER_NOT_FOUND);
+      return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     Set<Long> gone = new HashSet<>(removed);
     gone.addAll(byId.keySet());

@@ -35,7 +35,7 @@ final class MemberProposals {
             .whenComplete((position, thrown) -> {
               membership.forget(change.getToken());
               if (thrown != null) {
-                answer.completeExceptionally(refusal(thrown));
+                answer.completeExceptionally(rejection(thrown));
               } else if (outcome.isDone()) {
                 answer.complete(outcome.resultNow());
               } else {
@@ -47,14 +47,14 @@ final class MemberProposals {
   }
 
   /** The etcd error for an error of Raft's. */
-  static EtcdException refusal(@Nullable Throwable thrown) {
+  static EtcdException rejection(@Nullable Throwable thrown) {
     return switch (thrown) {
-      case EtcdException refusal -> refusal;
+      case EtcdException rejection -> rejection;
       case RaftException.Busy e -> EtcdError.TOO_MANY_REQUESTS.exception();
       case RaftException.Stopped e -> EtcdError.STOPPED.exception();
       case RaftException.NotProposed e -> EtcdError.NOT_LEADER.exception();
       case RaftException e -> EtcdError.TIMED_OUT.exception();
-      case CompletionException e -> refusal(e.getCause());
+      case CompletionException e -> rejection(e.getCause());
       case null, default -> EtcdError.INTERNAL.exception();
     };
   }

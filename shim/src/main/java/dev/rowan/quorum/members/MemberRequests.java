@@ -29,7 +29,7 @@ final class MemberRequests {
   private static final int LEADERLESS_MAX = 3;
 
   /**
-   * Time for which a change is tried again after the leader refused it because the quorum is
+   * Time for which a change is tried again after the leader rejected it because the quorum is
    * unhealthy; at most three election timeouts. On a busy machine a healthy member may answer the
    * leader late. etcdctl waits for 5 s.
    */
@@ -76,7 +76,7 @@ final class MemberRequests {
     Asked asked = new Asked(change, deadlineNanos);
     var _ =
         timer.schedule(
-            () -> asked.refuse(EtcdError.TIMED_OUT),
+            () -> asked.reject(EtcdError.TIMED_OUT),
             options.requestTimeout().toMillis(),
             TimeUnit.MILLISECONDS);
     asked.attempt();
@@ -120,13 +120,13 @@ final class MemberRequests {
       }
     }
 
-    /** Only additions are refused here: a removal may be what the quorum needs. */
+    /** Only additions are rejected here: a removal may be what the quorum needs. */
     private void withoutLeader(LeaderTracker.Known known) {
       Duration leaderless = Duration.ofNanos(System.nanoTime() - known.sinceNanos());
       boolean unhealthy =
           leaderless.compareTo(options.election().multipliedBy(LEADERLESS_MAX)) >= 0;
       if (options.strict() && change.hasAdd() && unhealthy) {
-        refuse(EtcdError.UNHEALTHY);
+        reject(EtcdError.UNHEALTHY);
       } else {
         again();
       }
@@ -141,7 +141,7 @@ final class MemberRequests {
         if (thrown != null && RaftException.NotDone.causes(thrown)) {
           again();
         } else {
-          refuse(MemberProposals.refusal(thrown).error());
+          reject(MemberProposals.rejection(thrown).error());
         }
         return;
       }
@@ -153,10 +153,10 @@ final class MemberRequests {
               || (error == EtcdError.UNHEALTHY && mayBeHealthySoon())) {
             again();
           } else {
-            refuse(error);
+            reject(error);
           }
         }
-        case OUTCOME_NOT_SET -> refuse(EtcdError.INTERNAL);
+        case OUTCOME_NOT_SET -> reject(EtcdError.INTERNAL);
       }
     }
 
@@ -181,7 +181,7 @@ final class MemberRequests {
       }
     }
 
-    private void refuse(EtcdError error) {
+    private void reject(EtcdError error) {
       answer.completeExceptionally(error.exception());
     }
   }

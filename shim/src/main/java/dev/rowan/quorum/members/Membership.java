@@ -66,7 +66,7 @@ public final class Membership {
   }
 
   /**
-   * Applies a change, or refuses it.
+   * Applies a change, or rejects it.
    *
    * @throws IllegalArgumentException if a newer version of Rowan made the change: then the member
    *     must stop

@@ -69,8 +69,8 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
           }
 
           @Override
-          public void refuse(EtcdException refusal) {
-            reply.onError(refusal);
+          public void reject(EtcdException rejection) {
+            reply.onError(rejection);
           }
         });
   }
@@ -153,9 +153,9 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
     var _ =
         requests
             .ask(change.build())
-            .whenComplete((members, refusal) -> {
+            .whenComplete((members, rejection) -> {
               if (members == null) {
-                reply.onError(MemberProposals.refusal(refusal));
+                reply.onError(MemberProposals.rejection(rejection));
               } else {
                 answer(reply, response.apply(header(), wire(sorted(members))));
               }

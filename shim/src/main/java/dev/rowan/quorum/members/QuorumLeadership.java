@@ -67,7 +67,7 @@ final class QuorumLeadership implements Leadership {
     return new Seen(leaders.known().changes(), promotions.getAsLong());
   }
 
-  /** Raft refuses a target that is a voter in the list but has not run yet. */
+  /** Raft rejects a target that is a voter in the list but has not run yet. */
   @Override
   public CompletableFuture<Void> moveTo(long memberId) {
     if (!raft.status().leader()) {
@@ -87,7 +87,7 @@ final class QuorumLeadership implements Leadership {
                 if (thrown == null) {
                   awaitLeader(memberId, moved);
                 } else {
-                  moved.completeExceptionally(refusal(thrown));
+                  moved.completeExceptionally(rejection(thrown));
                 }
               });
     }
@@ -110,10 +110,10 @@ final class QuorumLeadership implements Leadership {
             () -> leads.completeExceptionally(late), patience.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private EtcdException refusal(@Nullable Throwable thrown) {
+  private EtcdException rejection(@Nullable Throwable thrown) {
     EtcdError error =
         switch (thrown) {
-          case RaftException.ChangeRefused e ->
+          case RaftException.ChangeRejected e ->
               raft.status().leader() ? EtcdError.BAD_TRANSFEREE : EtcdError.NOT_LEADER;
           case RaftException.Stopped e -> EtcdError.STOPPED;
           case null, default -> EtcdError.TRANSFER_TIMED_OUT;

@@ -33,7 +33,7 @@ public final class QuorumMembers {
   private final Reconciliation reconciliation;
   private final MemberAnnouncer announcer;
   private final Leadership leadership;
-  private final LearnerRefusal learnerRefusal;
+  private final LearnerRejection learnerRejection;
   private final LeaderRequirement leaderRequirement;
   private volatile Learning learning;
 
@@ -105,7 +105,7 @@ public final class QuorumMembers {
             timer,
             options.requestTimeout());
     learning = new Learning(membership.view(), membership.view().learner(self));
-    learnerRefusal = new LearnerRefusal(this::learner);
+    learnerRejection = new LearnerRejection(this::learner);
     leaderRequirement = new LeaderRequirement(() -> leaders.known().somebody());
   }
 
@@ -164,9 +164,9 @@ public final class QuorumMembers {
     return new QuorumClusterService(identity, membership, requests, gate, options.learnersMax());
   }
 
-  /** Adds the refusals of a quorum's member to a service (C-7, C-8). */
+  /** Adds the rejections of a quorum's member to a service (C-7, C-8). */
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
-    return ServerInterceptors.interceptForward(service, learnerRefusal, leaderRequirement);
+    return ServerInterceptors.interceptForward(service, learnerRejection, leaderRequirement);
   }
 
   /**

@@ -172,15 +172,15 @@ final class Reconciliation {
             goOn(() -> {
               underWay = false;
               if (outcome != null) {
-                decided(change, outcome.refusal());
+                decided(change, outcome.rejection());
               }
             }));
   }
 
-  private void decided(MemberChange.Builder change, @Nullable EtcdError refusal) {
-    if (refusal == null && change.hasAlone()) {
+  private void decided(MemberChange.Builder change, @Nullable EtcdError rejection) {
+    if (rejection == null && change.hasAlone()) {
       toBeAlone = false;
-    } else if (refusal != null && change.hasAlone()) {
+    } else if (rejection != null && change.hasAlone()) {
       trouble(self, "this process is no member, so it cannot be the only one");
     }
   }
@@ -213,7 +213,7 @@ final class Reconciliation {
     var _ = made(step).whenComplete((done, thrown) -> goOn(() -> end(step, thrown)));
   }
 
-  /** Raft refuses an address without a port, which the list may have (CL-5). */
+  /** Raft rejects an address without a port, which the list may have (CL-5). */
   private static CompletableFuture<Void> made(Step step) {
     try {
       return step.change.get();

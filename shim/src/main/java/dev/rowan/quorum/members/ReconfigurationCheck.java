@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses changes of members that would cost the quorum its majority (--strict-reconfig-check), and
+ * Rejects changes of members that would cost the quorum its majority (--strict-reconfig-check), and
  * promotions of learners that lack a part of the log. Only the leader checks, because only it knows
  * how far the others are. Any thread; never waits.
  *
@@ -56,7 +56,7 @@ final class ReconfigurationCheck {
   }
 
   /** Returns why a change must not be made; null if it may be. */
-  @Nullable EtcdError refusal(MemberChange change, MemberList members) {
+  @Nullable EtcdError rejection(MemberChange change, MemberList members) {
     return switch (change.getChangeCase()) {
       case ADD -> strict ? adding(change.getAdd(), members) : null;
       case REMOVE -> strict ? removing(change.getRemove(), members) : null;

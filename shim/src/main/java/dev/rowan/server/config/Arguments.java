@@ -29,7 +29,7 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
     FlagType type(String name, String argument) throws UsageException;
   }
 
-  /** Reads flags. Refuses other arguments. */
+  /** Reads flags. Rejects other arguments. */
   public static Map<String, FlagValue> flags(List<String> args, Known known) throws UsageException {
     return read(args, known, true).flags;
   }

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * All flags: those that Rowan supports, and etcd's others, which it ignores or refuses. The parser,
+ * All flags: those that Rowan supports, and etcd's others, which it ignores or rejects. The parser,
  * {@code --help} and the documentation use this table.
  */
 public enum Flag {
@@ -276,7 +276,7 @@ public enum Flag {
   DISCOVERY_USER(Support.NO_MEANING),
   DOWNGRADE_CHECK_TIME(Support.NO_MEANING),
   ENABLE_PPROF(Support.NO_MEANING, BOOL, "false"),
-  /** {@link FeatureGates} refuses some. */
+  /** {@link FeatureGates} rejects some. */
   FEATURE_GATES(Support.NO_MEANING),
   INITIAL_ELECTION_TICK_ADVANCE(Support.NO_MEANING, BOOL),
   LOGGER(Support.NO_MEANING),
@@ -309,7 +309,7 @@ public enum Flag {
     NO_MEANING,
     /** Works as in etcd with --initial-cluster, and has no effect without. */
     QUORUM,
-    /** Refused, except values that describe how Rowan works. */
+    /** Rejected, except values that describe how Rowan works. */
     NOT_SERVED
   }
 

@@ -44,7 +44,7 @@ public record FlagValue(FlagType type, String text, String label) {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below, like a number out of range.
+      // Rejected below, like a number out of range.
     }
     throw malformed();
   }
@@ -62,7 +62,7 @@ public record FlagValue(FlagType type, String text, String label) {
         return duration;
       }
     } catch (IllegalArgumentException e) {
-      // Refused below, like a negative duration.
+      // Rejected below, like a negative duration.
     }
     throw malformed();
   }

@@ -12,7 +12,7 @@ import dev.rowan.server.config.ServerConfig.Timing;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.compaction.Retention;
 import dev.rowan.store.history.HistoryConfig;
-import dev.rowan.store.history.KeptKeys;
+import dev.rowan.store.history.HistoryExclusions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link ServerConfig} of flags. Refuses values out of range and flags that contradict each
+ * Makes a {@link ServerConfig} of flags. Rejects values out of range and flags that contradict each
  * other.
  */
 public final class Options {
@@ -322,7 +322,7 @@ public final class Options {
     return new HistoryConfig(
         retention,
         quota == 0 ? HISTORY_BYTES : quota < 0 ? Long.MAX_VALUE : quota,
-        new KeptKeys(
+        new HistoryExclusions(
             flags.get(Flag.HISTORY_EXCLUDE).names().stream()
                 .map(ByteString::copyFromUtf8)
                 .toList()));
@@ -346,7 +346,7 @@ public final class Options {
         return new Retention.Period(period);
       }
     } catch (IllegalArgumentException e) {
-      // Refused below, like a time that is too short.
+      // Rejected below, like a time that is too short.
     }
     throw kept.malformed();
   }

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link QuorumConfig} of a member's flags. Refuses flags that contradict each other. */
+/** Makes a {@link QuorumConfig} of a member's flags. Rejects flags that contradict each other. */
 public final class QuorumOptions {
   private static final int MIB = 1 << 20;
 
@@ -329,7 +329,7 @@ public final class QuorumOptions {
     return listen;
   }
 
-  /** Refuses a member that nobody could dial, with TLS or without. */
+  /** Rejects a member that nobody could dial, with TLS or without. */
   private void checkSchemes(Member self, List<PeerUrl> listen) throws UsageException {
     for (PeerUrl dialled : self.peerUrls()) {
       if (listen.stream().anyMatch(url -> url.secure() == dialled.secure())) {

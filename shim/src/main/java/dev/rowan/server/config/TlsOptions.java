@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link TlsConfig} of the TLS flags. Refuses flags that contradict each other. */
+/** Makes a {@link TlsConfig} of the TLS flags. Rejects flags that contradict each other. */
 final class TlsOptions {
   /** TLS versions by etcd's names. {@link #PROTOCOLS} has Java's names in the same order. */
   private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");

@@ -82,7 +82,7 @@ public final class Applier {
   }
 
   /**
-   * Applies a command and returns its response. A refusal is thrown and leaves no change.
+   * Applies a command and returns its response. A rejection is thrown and leaves no change.
    *
    * @param caller on whose behalf. Permissions are checked before everything else except alarms
    *     (C-11)

@@ -20,7 +20,7 @@ import java.util.List;
 
 /**
  * Checks whether a caller may run a command (A-14). It uses the permissions of the pending batch,
- * so a permission that an earlier command revoked is gone (T-8). Throws the refusal.
+ * so a permission that an earlier command revoked is gone (T-8). Throws the rejection.
  */
 final class CommandAccess {
   private final AuthStore auth;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the rows of one answer in pieces, and counts their memory. An answer for which there is no
- * memory is refused, so that it cannot end the process. Close it once the answer is sent: from then
- * on it counts as its connection's memory. For one thread.
+ * memory is rejected, so that it cannot end the process. Close it once the answer is sent: from
+ * then on it counts as its connection's memory. For one thread.
  */
 public final class ResponseRows implements AutoCloseable {
   /** Rows of a piece: about as many as a page that clients ask for. */
@@ -31,7 +31,7 @@ public final class ResponseRows implements AutoCloseable {
   private final long bytesMax;
   private long bytes;
 
-  /** Refuses an answer for which there is no memory. */
+  /** Rejects an answer for which there is no memory. */
   public static final class NoMemory extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -93,7 +93,7 @@ public final class ResponseRows implements AutoCloseable {
     }
   }
 
-  /** Refuses an answer that is too large, in the words of etcd's gRPC library. */
+  /** Rejects an answer that is too large, in the words of etcd's gRPC library. */
   private void count(long more) {
     bytes += more;
     long held = values.responseBytes.addAndGet(more);

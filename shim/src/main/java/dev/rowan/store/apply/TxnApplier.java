@@ -26,8 +26,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies puts, deletions and whole transactions to a pending batch. Everything that can be refused
- * is checked before the first change, so a refused request leaves no trace.
+ * Applies puts, deletions and whole transactions to a pending batch. Everything that can be
+ * rejected is checked before the first change, so a rejected request leaves no trace.
  */
 public final class TxnApplier {
   private final PendingBatch pending;

@@ -49,7 +49,7 @@ public final class AuthAdmin {
     this.position = position;
   }
 
-  /** Applies a command and returns its response. A refusal is thrown, and changes nothing. */
+  /** Applies a command and returns its response. A rejection is thrown, and changes nothing. */
   public Object apply(AuthCommand<?> command, Caller caller, ResponseHeader header) {
     return switch (command) {
       case AuthCommand.Status _ -> status(header);
@@ -141,7 +141,7 @@ public final class AuthAdmin {
     return AuthUserAddResponse.newBuilder().setHeader(header).build();
   }
 
-  /** Encodes the name of a new user or role. Refuses it if a database couldn't store it. */
+  /** Encodes the name of a new user or role. Rejects it if a database couldn't store it. */
   static ByteString storable(String name) {
     ByteString bytes = ByteString.copyFromUtf8(name);
     if (bytes.size() > NAME_BYTES_MAX) {

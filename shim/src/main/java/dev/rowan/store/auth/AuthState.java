@@ -117,7 +117,7 @@ public final class AuthState {
   }
 
   /**
-   * Refuses a caller whose signed token has an older auth revision. Since then, the user may have
+   * Rejects a caller whose signed token has an older auth revision. Since then, the user may have
    * been deleted, or the password changed, and the token doesn't show that.
    */
   public void requireRevision(Caller caller) {
@@ -129,7 +129,7 @@ public final class AuthState {
     }
   }
 
-  /** Refuses a caller who isn't a user. */
+  /** Rejects a caller who isn't a user. */
   public void requireUser(Caller caller) {
     if (!enabled) {
       return;
@@ -149,20 +149,20 @@ public final class AuthState {
     return name.isEmpty() ? EtcdError.USER_EMPTY : EtcdError.USER_NOT_FOUND;
   }
 
-  /** Refuses a caller who may not do everything. */
+  /** Rejects a caller who may not do everything. */
   public void requireRoot(Caller caller) {
-    EtcdError refusal = rootRefusal(caller);
-    if (refusal != null) {
-      throw refusal.exception();
+    EtcdError rejection = rootRejection(caller);
+    if (rejection != null) {
+      throw rejection.exception();
     }
   }
 
   /** Whether the caller may do everything. */
   public boolean isRoot(Caller caller) {
-    return rootRefusal(caller) == null;
+    return rootRejection(caller) == null;
   }
 
-  private @Nullable EtcdError rootRefusal(Caller caller) {
+  private @Nullable EtcdError rootRejection(Caller caller) {
     if (!enabled) {
       return null;
     }
@@ -189,7 +189,7 @@ public final class AuthState {
     return user != null && user.getRolesList().contains(role);
   }
 
-  /** Refuses a caller who may not read every key of a range. */
+  /** Rejects a caller who may not read every key of a range. */
   public void requireRead(Caller caller, KeyRange range) {
     require(caller, range, false);
   }
@@ -199,12 +199,12 @@ public final class AuthState {
     try {
       requireRead(caller, range);
       return true;
-    } catch (EtcdException refusal) {
+    } catch (EtcdException rejection) {
       return false;
     }
   }
 
-  /** Refuses a caller who may not write every key of a range. */
+  /** Rejects a caller who may not write every key of a range. */
   public void requireWrite(Caller caller, KeyRange range) {
     require(caller, range, true);
   }

@@ -57,7 +57,7 @@ public final class AuthStore {
   }
 
   /**
-   * Refuses a caller whose token is invalid as of the pending batch: because the user was deleted,
+   * Rejects a caller whose token is invalid as of the pending batch: because the user was deleted,
    * the password changed, or the token has an older auth revision. For the sequencer's thread.
    */
   public void requireProof(Caller caller) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may use a token. Only the sequencer's thread adds and removes tokens, and {@link
  * #rollback} undoes its changes since the last {@link #commit}. Other threads see these changes at
- * once. That does no harm: no client has a token before the commit, and a removed one is refused a
+ * once. That does no harm: no client has a token before the commit, and a removed one is rejected a
  * moment early.
  *
  * <p>Over a shared log, each token is also a meta row. An instance where the token is used writes
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class SimpleTokens {
-  /** The most tokens at a time, of about 200 bytes each. Beyond that, logins are refused. */
+  /** The most tokens at a time, of about 200 bytes each. Beyond that, logins are rejected. */
   static final int TOKENS_MAX = 1_000_000;
 
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";

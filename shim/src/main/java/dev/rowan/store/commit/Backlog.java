@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * last delay brought nothing.
  */
 final class Backlog {
-  /** Commands that wait at most; etcd refuses at a backlog of 5,000 too (C-10). */
+  /** Commands that wait at most; etcd rejects at a backlog of 5,000 too (C-10). */
   private static final int COMMANDS_MAX = 10_000;
 
   /** Commands in a batch at most: keeps a commit, and so everybody's wait, to some milliseconds. */

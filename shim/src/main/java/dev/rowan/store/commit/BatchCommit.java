@@ -102,22 +102,22 @@ final class BatchCommit {
         reader.noteContention();
         metrics.commitConflicted();
       } catch (LogException.Full e) {
-        refuseForSpace(batch, e);
-      } catch (LogException.Refused e) {
-        oneByOne = searchRefused(batch, oneByOne, e);
+        rejectForSpace(batch, e);
+      } catch (LogException.Rejected e) {
+        oneByOne = searchRejected(batch, oneByOne, e);
       } catch (LogException.Unavailable | LogException.UnknownOutcome e) {
         awaitLog(batch, e);
       }
     }
   }
 
-  /** Refuses the writes of a batch. If it has none, refuses its renewals, which need space too. */
-  private void refuseForSpace(List<QueuedCommand<?>> batch, LogException.Full e) {
+  /** Rejects the writes of a batch. If it has none, rejects its renewals, which need space too. */
+  private void rejectForSpace(List<QueuedCommand<?>> batch, LogException.Full e) {
     state.rollback();
     noSpace(e);
-    if (!refuse(batch, command -> !Command.repeatable(command))
-        && !refuse(batch, Command::renews)) {
-      refuse(batch, command -> true);
+    if (!reject(batch, command -> !Command.repeatable(command))
+        && !reject(batch, Command::renews)) {
+      reject(batch, command -> true);
     }
   }
 
@@ -132,23 +132,23 @@ final class BatchCommit {
     outage.failed(e);
   }
 
-  /** Refuses the commands that match. Returns false if there are none. */
-  private static boolean refuse(List<QueuedCommand<?>> batch, Predicate<Command<?>> which) {
-    List<QueuedCommand<?>> refused =
+  /** Rejects the commands that match. Returns false if there are none. */
+  private static boolean reject(List<QueuedCommand<?>> batch, Predicate<Command<?>> which) {
+    List<QueuedCommand<?>> rejected =
         batch.stream().filter(queued -> which.test(queued.command())).toList();
     batch.removeIf(queued -> which.test(queued.command()));
-    QueuedCommand.failAll(refused, EtcdError.NO_SPACE);
-    return !refused.isEmpty();
+    QueuedCommand.failAll(rejected, EtcdError.NO_SPACE);
+    return !rejected.isEmpty();
   }
 
   /**
-   * Refuses the command that the database refuses, once it is known.
+   * Rejects the command that the database rejects, once it is known.
    *
    * @param oneByOne whether the batch's first command was tried alone
    * @return whether to try the commands one by one until that command is found
    */
-  private boolean searchRefused(
-      List<QueuedCommand<?>> batch, boolean oneByOne, LogException.Refused e) {
+  private boolean searchRejected(
+      List<QueuedCommand<?>> batch, boolean oneByOne, LogException.Rejected e) {
     state.rollback();
     if (!oneByOne && batch.size() > 1) {
       return true;
@@ -174,7 +174,7 @@ final class BatchCommit {
   /**
    * Commits as many of the batch's first commands as one transaction should hold.
    *
-   * @param one whether to take one only, to find the one that the database refuses
+   * @param one whether to take one only, to find the one that the database rejects
    */
   private void attempt(List<QueuedCommand<?>> batch, boolean one)
       throws LogException, InterruptedException {
@@ -346,7 +346,7 @@ final class BatchCommit {
     }
   }
 
-  /** Refuses a command that failed halfway, so that the others can go on without it. */
+  /** Rejects a command that failed halfway, so that the others can go on without it. */
   private void drop(List<QueuedCommand<?>> batch, QueuedCommand<?> command, EtcdError error) {
     state.rollback();
     command.fail(error.exception());

@@ -28,7 +28,7 @@ public interface Forwarding {
         public void published(long position) {}
 
         @Override
-        public long refuseLate(long nowNanos) {
+        public long rejectLate(long nowNanos) {
           return Deadlines.NONE;
         }
 
@@ -60,8 +60,8 @@ public interface Forwarding {
   /** The index is published at a position of the log. On the sequencer's thread. */
   void published(long position);
 
-  /** Refuses expired commands, as {@link Deadlines.Calls}. */
-  long refuseLate(long nowNanos);
+  /** Rejects expired commands, as {@link Deadlines.Calls}. */
+  long rejectLate(long nowNanos);
 
   /** Commands that were accepted and aren't answered yet. */
   int waiting();

@@ -118,9 +118,9 @@ public final class LogPoller implements AutoCloseable {
     var _ =
         sequencer
             .sync(position, false)
-            .whenComplete((reached, refusal) -> {
+            .whenComplete((reached, rejection) -> {
               following.set(false);
-              if (refusal == null && notified != position) {
+              if (rejection == null && notified != position) {
                 follow();
               }
             });

@@ -56,8 +56,8 @@ public final class QueuedCommand<R> extends Queued {
     try {
       R response = applier.apply(command, caller);
       return () -> respond(response);
-    } catch (EtcdException refusal) {
-      return () -> fail(refusal);
+    } catch (EtcdException rejection) {
+      return () -> fail(rejection);
     }
   }
 

@@ -87,9 +87,9 @@ public final class ReadGate implements AutoCloseable {
     void run();
 
     /** Answers that the index could not be made current in time. */
-    void refuse(EtcdException refusal);
+    void reject(EtcdException rejection);
 
-    static Read of(Runnable run, Consumer<EtcdException> refuse) {
+    static Read of(Runnable run, Consumer<EtcdException> reject) {
       return new Read() {
         @Override
         public void run() {
@@ -97,8 +97,8 @@ public final class ReadGate implements AutoCloseable {
         }
 
         @Override
-        public void refuse(EtcdException refusal) {
-          refuse.accept(refusal);
+        public void reject(EtcdException rejection) {
+          reject.accept(rejection);
         }
       };
     }
@@ -115,7 +115,7 @@ public final class ReadGate implements AutoCloseable {
       trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
     }
 
-    /** Runs the read, unless the timer has refused it. */
+    /** Runs the read, unless the timer has rejected it. */
     void run() {
       if (claim()) {
         trace().within(this::runClaimed);
@@ -134,7 +134,7 @@ public final class ReadGate implements AutoCloseable {
     @Override
     protected void answerError(EtcdException error) {
       try {
-        read.refuse(error);
+        read.reject(error);
       } catch (RuntimeException e) {
         log.atDebug().setCause(e).log("a caller was gone before its answer");
       }
@@ -185,8 +185,8 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  /** Refuses expired reads, as {@link Deadlines.Calls}. */
-  public long refuseLate(long nowNanos) {
+  /** Rejects expired reads, as {@link Deadlines.Calls}. */
+  public long rejectLate(long nowNanos) {
     return TimedCall.failLate(all(), nowNanos);
   }
 

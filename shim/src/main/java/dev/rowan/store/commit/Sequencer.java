@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * queue:  put a, txn b, put c          position 7
- * batch:  rev 12: a   rev 13: b        put c refused (unknown lease), nothing of it in the pending batch
+ * batch:  rev 12: a   rev 13: b        put c rejected (unknown lease), nothing of it in the pending batch
  * append: head 7 → 8, rows 12 and 13   in one transaction, only if the head is still at 7
- * publish index at 13, tell the hub, answer a and b with their revisions and c with its refusal
+ * publish index at 13, tell the hub, answer a and b with their revisions and c with its rejection
  * </pre>
  */
 public final class Sequencer implements AutoCloseable {
@@ -123,7 +123,7 @@ public final class Sequencer implements AutoCloseable {
 
   /**
    * Queues a command. The reply comes on the sequencer's thread, after the command is durable and
-   * visible to readers, or with the refusal. It must not block.
+   * visible to readers, or with the rejection. It must not block.
    *
    * @param caller on whose behalf. Permissions are checked when the command is applied
    */
@@ -143,7 +143,7 @@ public final class Sequencer implements AutoCloseable {
   /**
    * Queues a command that another instance forwarded, and never forwards it again.
    *
-   * @param atMost time until the command is refused
+   * @param atMost time until the command is rejected
    */
   public <R> void submitHere(
       Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost) {
@@ -172,7 +172,7 @@ public final class Sequencer implements AutoCloseable {
   /**
    * Queues a command of the server itself.
    *
-   * @return the response, or the refusal as an {@link EtcdException}. Dependent stages run on the
+   * @return the response, or the rejection as an {@link EtcdException}. Dependent stages run on the
    *     sequencer's thread and must not block
    */
   public <R> CompletableFuture<R> submit(Command<R> command) {
@@ -187,8 +187,8 @@ public final class Sequencer implements AutoCloseable {
           }
 
           @Override
-          public void onError(Throwable refusal) {
-            outcome.completeExceptionally(refusal);
+          public void onError(Throwable rejection) {
+            outcome.completeExceptionally(rejection);
           }
 
           @Override
@@ -284,7 +284,7 @@ public final class Sequencer implements AutoCloseable {
     return state.head();
   }
 
-  /** Whether a batch was refused since the last call because the database has no space left. */
+  /** Whether a batch was rejected since the last call because the database has no space left. */
   public boolean foundNoSpace() {
     return commits.foundNoSpace();
   }
@@ -294,9 +294,9 @@ public final class Sequencer implements AutoCloseable {
     return backlog.size();
   }
 
-  /** Refuses expired commands, which may still be committed. See {@link Deadlines.Calls}. */
-  public long refuseLate(long nowNanos) {
-    long forwarded = forwarding.refuseLate(nowNanos);
+  /** Rejects expired commands, which may still be committed. See {@link Deadlines.Calls}. */
+  public long rejectLate(long nowNanos) {
+    long forwarded = forwarding.rejectLate(nowNanos);
     long queued = TimedCall.failLate(backlog.waiting(), nowNanos);
     return Math.min(Math.min(forwarded, queued), TimedCall.failLate(inFlight, nowNanos));
   }

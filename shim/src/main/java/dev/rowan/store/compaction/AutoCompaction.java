@@ -54,7 +54,7 @@ public final class AutoCompaction {
    * @param revision supplies the store's newest
    * @param nanoTime a clock that never goes back
    * @param leads whether this instance compacts
-   * @return empty if all history is kept
+   * @return empty if all revisions are kept
    */
   public static Optional<AutoCompaction> of(
       Retention retention,
@@ -112,7 +112,7 @@ public final class AutoCompaction {
 
     @Override
     public void onError(Throwable t) {
-      if (t instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED) {
+      if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
         finish();
         return;
       }

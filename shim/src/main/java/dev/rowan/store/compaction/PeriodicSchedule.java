@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Keeps the history of a period (CFG-3). Each step notes the newest revision. Once the period has
+ * Keeps the revisions of a period (CFG-3). Each step notes the newest revision. Once the period has
  * passed, the oldest note is one period old, and the store is compacted there.
  *
  * <p>Example: with a period of 10 h there is a step every 6 minutes. The first compaction is due

@@ -315,7 +315,7 @@ public final class Pruner {
 
       @Override
       public void onError(Throwable t) {
-        if (t instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED) {
+        if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
           whenPruned(() -> reply.onError(t));
         } else {
           reply.onError(t);

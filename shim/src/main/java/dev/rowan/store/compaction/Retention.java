@@ -2,13 +2,13 @@ package dev.rowan.store.compaction;
 
 import java.time.Duration;
 
-/** How much history auto-compaction keeps (CFG-3). */
+/** How many old revisions auto-compaction keeps (CFG-3). */
 public sealed interface Retention {
-  /** Keeps all history. */
+  /** Keeps all revisions. */
   record Everything() implements Retention {}
 
   /**
-   * Keeps the history of a period.
+   * Keeps the revisions of a period.
    *
    * @param period at least a tenth of a second
    */

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeReader {
   private final RevisionLog log;
-  private final PastRows rows;
+  private final HistoryRows rows;
 
-  ChangeReader(RevisionLog log, PastRows rows) {
+  ChangeReader(RevisionLog log, HistoryRows rows) {
     this.log = log;
     this.rows = rows;
   }
@@ -54,8 +54,8 @@ final class ChangeReader {
    * @param rowsMax below {@link History#ROWS_MAX}
    * @param search time to look for rows in the history, after the index is searched
    */
-  PastPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
-      throws LogException, PastRows.GoneException {
+  HistoryPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
+      throws LogException, HistoryRows.GoneException {
     History history = log.history();
     NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
     // If the index has more than a page, older rows of the history can't be part of it.
@@ -71,7 +71,7 @@ final class ChangeReader {
       newest = newest.subList(0, rowsMax);
       last = new History.Place(newest.getLast().id, newest.getLast().key);
     }
-    return new PastPage(complete(view, newest, history), last);
+    return new HistoryPage(complete(view, newest, history), last);
   }
 
   /**
@@ -161,24 +161,24 @@ final class ChangeReader {
    * Adds what was changed. Of keys that the history doesn't keep, the index names compacted rows
    * for a while after they are deleted. These are left out.
    */
-  private List<PastPage.Found> complete(
+  private List<HistoryPage.Found> complete(
       KeyIndexView view, List<Change> changes, @Nullable History history)
-      throws LogException, PastRows.GoneException {
+      throws LogException, HistoryRows.GoneException {
     long[] ids = changes.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
     Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
     Map<Long, BareRow> deleted = deleted(changes, history);
-    KeptKeys kept = KeptKeys.of(history);
-    List<PastPage.Found> found = new ArrayList<>(changes.size());
+    HistoryExclusions kept = HistoryExclusions.of(history);
+    List<HistoryPage.Found> found = new ArrayList<>(changes.size());
     for (Change change : changes) {
       boolean inLog = toRead(change) != 0;
       BareRow content = inLog ? read.next() : change.deleted ? deleted.get(change.id) : change.row;
       boolean gone = inLog && content == null;
       boolean compacted = RowId.revision(change.id) <= view.compactRevision();
       if (gone && (!compacted || kept.keeps(change.key.toByteArray()))) {
-        throw new PastRows.GoneException();
+        throw new HistoryRows.GoneException();
       }
       if (!gone || change.deleted) {
-        found.add(new PastPage.Found(change.id, change.key, change.deleted, content));
+        found.add(new HistoryPage.Found(change.id, change.key, change.deleted, content));
       }
     }
     return found;

@@ -10,7 +10,7 @@ import java.time.Duration;
  *     limit
  * @param keys the keys whose rows it keeps
  */
-public record HistoryConfig(Duration retention, long quotaBytes, KeptKeys keys) {
+public record HistoryConfig(Duration retention, long quotaBytes, HistoryExclusions keys) {
   public HistoryConfig {
     if (!retention.isPositive() || quotaBytes <= 0) {
       throw new IllegalArgumentException("a retention and a quota are above 0");

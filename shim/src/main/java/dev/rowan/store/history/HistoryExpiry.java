@@ -40,7 +40,7 @@ public final class HistoryExpiry {
    * again with the option.
    */
   private static final HistoryConfig LEFT_BEHIND =
-      new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new KeptKeys(List.of()));
+      new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
 
   /** Rows that one step deletes, in a few milliseconds, while there is time. */
   private static final int ROWS_MAX = 250;
@@ -245,7 +245,7 @@ public final class HistoryExpiry {
 
   private void warnOfFailure(Throwable failure) {
     boolean stops =
-        failure instanceof EtcdException refusal && refusal.error() == EtcdError.STOPPED;
+        failure instanceof EtcdException rejection && rejection.error() == EtcdError.STOPPED;
     if (!stops && ofFailure.due()) {
       log.atWarn()
           .addKeyValue("error", failure.getMessage())

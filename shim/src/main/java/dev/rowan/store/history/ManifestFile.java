@@ -33,7 +33,7 @@ public final class ManifestFile {
   /**
    * Prepares the file.
    *
-   * @param memory receives how many bytes the waiting text takes, and may refuse the request
+   * @param memory receives how many bytes the waiting text takes, and may reject the request
    */
   ManifestFile(Iterator<String> documents, Decoding decoding, LongConsumer memory) {
     this.documents = documents;
@@ -70,7 +70,7 @@ public final class ManifestFile {
       chars += last.length();
     } while (!ended && text.length() + last.length() < PART_CHARS && !time.over());
     if (chars > CHARS_MAX) {
-      throw PastRefusal.tooMuch(
+      throw HistoryRejection.tooMuch(
           "these manifests have more than "
               + (CHARS_MAX >> 20)
               + " MiB: ask for fewer objects, by their prefix, their namespace or both");

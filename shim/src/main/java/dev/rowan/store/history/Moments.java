@@ -13,7 +13,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds revisions for times and times for revisions, and refuses what is before the history's
+ * Finds revisions for times and times for revisions, and rejects what is before the history's
  * beginning. Blocks on the database. Any thread.
  */
 final class Moments {
@@ -40,7 +40,7 @@ final class Moments {
    */
   long revision(Moment asked, KeyIndexView view) throws LogException {
     if (asked.getRevision() < 0 || asked.getTimeMs() < 0) {
-      throw PastRefusal.invalid("a revision or a time is above 0");
+      throw HistoryRejection.invalid("a revision or a time is above 0");
     }
     boolean behind = config == null && log.mayBeBehind();
     if (asked.getRevision() > view.revision()) {
@@ -55,7 +55,7 @@ final class Moments {
     }
     History history = log.history();
     if (history == null) {
-      throw PastRefusal.outOfRange(
+      throw HistoryRejection.outOfRange(
           "this store has no times of its revisions. Start the server with --history-retention, or"
               + " name a revision");
     }
@@ -83,21 +83,21 @@ final class Moments {
     long earlier;
     try {
       earlier = revision(asked.toBuilder().setTimeMs(earlierMillis).build(), view);
-    } catch (PastRefusal e) {
+    } catch (HistoryRejection e) {
       earlier = firstAfter(earlierMillis, oldest, revision) - 1; // known times begin in between
     }
     return Math.min(revision, Math.max(earlier, oldest));
   }
 
-  private PastRefusal afterLast(KeyIndexView view) throws LogException {
-    return PastRefusal.invalid(
+  private HistoryRejection afterLast(KeyIndexView view) throws LogException {
+    return HistoryRejection.invalid(
         "this file of a quorum's member ends with revision "
             + dated(view.revision())
             + ", and the others may have later ones. Name that revision or an earlier moment");
   }
 
-  private static PastRefusal unknown(long timeMillis, long revision) {
-    return PastRefusal.outOfRange(
+  private static HistoryRejection unknown(long timeMillis, long revision) {
+    return HistoryRejection.outOfRange(
         "the store doesn't know which revision it had at "
             + time(timeMillis)
             + ": name a revision, such as "
@@ -141,11 +141,12 @@ final class Moments {
   }
 
   /** Names the first known time, because the store is older than that. */
-  private PastRefusal beforeTimes(long timeMillis, long oldest, long newest) throws LogException {
+  private HistoryRejection beforeTimes(long timeMillis, long oldest, long newest)
+      throws LogException {
     long from = firstAfter(0, oldest, newest);
     return from > newest
         ? unknown(timeMillis, oldest)
-        : PastRefusal.outOfRange(
+        : HistoryRejection.outOfRange(
             "the store doesn't know which revision it had at "
                 + time(timeMillis)
                 + ": its history has times from revision "
@@ -161,7 +162,7 @@ final class Moments {
   }
 
   /**
-   * Refuses a revision whose rows may be deleted. Call it after these are read, because the oldest
+   * Rejects a revision whose rows may be deleted. Call it after these are read, because the oldest
    * ones are deleted meanwhile.
    */
   void requireKept(long revision, KeyRange range, KeyIndexView view) throws LogException {
@@ -169,8 +170,8 @@ final class Moments {
       return;
     }
     History history = log.history();
-    if (history != null && KeptKeys.of(history).excludes(range)) {
-      throw PastRefusal.outOfRange(
+    if (history != null && HistoryExclusions.of(history).excludes(range)) {
+      throw HistoryRejection.outOfRange(
           "the history of these keys is not kept: they are too long, or --history-exclude has them."
               + " The oldest revision that can be read is "
               + view.compactRevision());
@@ -181,8 +182,8 @@ final class Moments {
     }
   }
 
-  private PastRefusal tooEarly(String asked, long oldest) throws LogException {
-    return PastRefusal.outOfRange(
+  private HistoryRejection tooEarly(String asked, long oldest) throws LogException {
+    return HistoryRejection.outOfRange(
         asked
             + " is before the history, which is complete from revision "
             + dated(oldest)

@@ -18,10 +18,10 @@ final class RowForms {
   /** Bytes of an answer's rows, unless a single one has more: clients take 4 MiB by default. */
   static final int BYTES_MAX = 2 << 20;
 
-  private final PastRows rows;
+  private final HistoryRows rows;
   private final Decoding decoding;
 
-  RowForms(PastRows rows, Decoding decoding) {
+  RowForms(HistoryRows rows, Decoding decoding) {
     this.rows = rows;
     this.decoding = decoding;
   }
@@ -34,13 +34,14 @@ final class RowForms {
    *
    * @return fewer rows than were found if they have many bytes or take long, but at least one
    */
-  List<HistoryRow.Builder> of(List<PastPage.Found> found, Form form)
-      throws LogException, PastRows.GoneException {
+  List<HistoryRow.Builder> of(List<HistoryPage.Found> found, Form form)
+      throws LogException, HistoryRows.GoneException {
     List<HistoryRow.Builder> made = new ArrayList<>(found.size());
     long bytes = 0;
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
     while (made.size() < found.size()) {
-      List<PastPage.Found> part = form.form == ValueForm.NONE ? found : fitting(found, made.size());
+      List<HistoryPage.Found> part =
+          form.form == ValueForm.NONE ? found : fitting(found, made.size());
       List<@Nullable LogRow> values = values(part, form);
       for (int i = 0; i < part.size(); i++) {
         HistoryRow.Builder row = bare(part.get(i));
@@ -62,7 +63,7 @@ final class RowForms {
   }
 
   /** The next rows whose values fit into memory together. */
-  static List<PastPage.Found> fitting(List<PastPage.Found> found, int from) {
+  static List<HistoryPage.Found> fitting(List<HistoryPage.Found> found, int from) {
     int to = from;
     long bytes = 0;
     while (to < found.size() && bytes < BYTES_MAX) {
@@ -73,21 +74,21 @@ final class RowForms {
   }
 
   /** The rows with the values; null for those that have none or whose value isn't wanted. */
-  private List<@Nullable LogRow> values(List<PastPage.Found> part, Form form)
-      throws LogException, PastRows.GoneException {
+  private List<@Nullable LogRow> values(List<HistoryPage.Found> part, Form form)
+      throws LogException, HistoryRows.GoneException {
     List<@Nullable LogRow> values = new ArrayList<>(part.size());
     if (form.form == ValueForm.NONE) {
       part.forEach(_ -> values.add(null));
       return values;
     }
-    var read = rows.whole(PastPage.contentIds(part)).iterator();
-    for (PastPage.Found row : part) {
+    var read = rows.whole(HistoryPage.contentIds(part)).iterator();
+    for (HistoryPage.Found row : part) {
       values.add(row.content() == null ? null : read.next());
     }
     return values;
   }
 
-  private static HistoryRow.Builder bare(PastPage.Found found) {
+  private static HistoryRow.Builder bare(HistoryPage.Found found) {
     KeyValue.Builder kv =
         KeyValue.newBuilder().setKey(found.key()).setModRevision(found.revision());
     HistoryRow.Builder row = HistoryRow.newBuilder().setDeleted(found.deleted());

@@ -34,9 +34,9 @@ final class StateReader {
   private static final int SEARCHED = 250;
 
   private final RevisionLog log;
-  private final PastRows rows;
+  private final HistoryRows rows;
 
-  StateReader(RevisionLog log, PastRows rows) {
+  StateReader(RevisionLog log, HistoryRows rows) {
     this.log = log;
     this.rows = rows;
   }
@@ -52,12 +52,13 @@ final class StateReader {
    * @param rowsMax below {@link History#ROWS_MAX}
    * @param search time to look for rows that pass the filter
    */
-  PastPage read(KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
-      throws LogException, PastRows.GoneException {
+  HistoryPage read(
+      KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
+      throws LogException, HistoryRows.GoneException {
     TimeLimit time = TimeLimit.of(search);
     boolean compacted = revision < view.compactRevision();
     History history = compacted ? log.history() : null;
-    Predicate<byte[]> kept = compacted ? KeptKeys.of(history)::keeps : _ -> true;
+    Predicate<byte[]> kept = compacted ? HistoryExclusions.of(history)::keeps : _ -> true;
     Predicate<byte[]> filter = wanted.range().single() ? wanted::passes : kept.and(wanted::passes);
     List<KeyRow> found = new ArrayList<>();
     ByteString from = wanted.from();
@@ -81,7 +82,7 @@ final class StateReader {
       found.addAll(merged);
       from = last == null ? from : last.nextKey();
     } while (last != null && found.size() < rowsMax && !time.over());
-    return new PastPage(complete(found, kept), last);
+    return new HistoryPage(complete(found, kept), last);
   }
 
   private static List<KeyRow> indexed(
@@ -125,18 +126,18 @@ final class StateReader {
     return ByteString.unsignedLexicographicalComparator().compare(a, b);
   }
 
-  private List<PastPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> kept)
-      throws LogException, PastRows.GoneException {
+  private List<HistoryPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> kept)
+      throws LogException, HistoryRows.GoneException {
     long[] ids =
         keyRows.stream().filter(keyRow -> keyRow.row == null).mapToLong(KeyRow::id).toArray();
     Iterator<@Nullable BareRow> indexed = rows.bare(ids).iterator();
-    List<PastPage.Found> found = new ArrayList<>(keyRows.size());
+    List<HistoryPage.Found> found = new ArrayList<>(keyRows.size());
     for (KeyRow keyRow : keyRows) {
       BareRow row = keyRow.row == null ? indexed.next() : keyRow.row;
       if (row != null) {
-        found.add(PastPage.Found.put(row));
+        found.add(HistoryPage.Found.put(row));
       } else if (kept.test(keyRow.key.toByteArray())) {
-        throw new PastRows.GoneException();
+        throw new HistoryRows.GoneException();
       }
     }
     return found;

@@ -138,9 +138,9 @@ public final class Defragmenter {
       round.forEach(Defragmenter::answer);
     } catch (LogException e) {
       log.atWarn().addKeyValue("error", e.getMessage()).log("the database was not defragmented");
-      fail(round, refusal(e).exception());
-    } catch (EtcdException refusal) {
-      fail(round, refusal);
+      fail(round, rejection(e).exception());
+    } catch (EtcdException rejection) {
+      fail(round, rejection);
     } catch (InterruptedException e) {
       fail(round, EtcdError.STOPPED.exception());
     } catch (RuntimeException e) {
@@ -151,7 +151,7 @@ public final class Defragmenter {
     }
   }
 
-  private static EtcdError refusal(LogException e) {
+  private static EtcdError rejection(LogException e) {
     return switch (e) {
       case LogException.Full _ -> EtcdError.NO_SPACE;
       case LogException.Corrupt _ -> EtcdError.CORRUPT;
@@ -168,10 +168,11 @@ public final class Defragmenter {
     }
   }
 
-  private static void fail(List<StreamObserver<DefragmentResponse>> round, EtcdException refusal) {
+  private static void fail(
+      List<StreamObserver<DefragmentResponse>> round, EtcdException rejection) {
     for (StreamObserver<DefragmentResponse> reply : round) {
       if (!cancelled(reply)) {
-        reply.onError(refusal);
+        reply.onError(rejection);
       }
     }
   }
@@ -182,8 +183,8 @@ public final class Defragmenter {
     try {
       return sequencer.runBetweenBatches(revisionLog::defragment, STEP_MAX).get();
     } catch (ExecutionException e) {
-      throw e.getCause() instanceof EtcdException refusal
-          ? refusal
+      throw e.getCause() instanceof EtcdException rejection
+          ? rejection
           : new IllegalStateException(e.getCause());
     }
   }

@@ -135,8 +135,8 @@ public final class HashCalls {
   private static void run(Task task, StreamObserver<?> reply) {
     try {
       task.run();
-    } catch (EtcdException refusal) {
-      reply.onError(refusal);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     } catch (LogException.Corrupt e) {
       log.atError().setCause(e).log("the store is damaged");
       reply.onError(EtcdError.CORRUPT.exception());

@@ -78,11 +78,11 @@ public final class Quota {
     return cost == 0 || configuredBytes < 0 || size.bytesInUse() + cost < configuredBytes;
   }
 
-  /** Raises the alarm if it isn't raised yet, then refuses the request. */
-  public void refuse(StreamObserver<?> reply) {
-    EtcdException refusal = EtcdError.NO_SPACE.exception();
+  /** Raises the alarm if it isn't raised yet, then rejects the request. */
+  public void reject(StreamObserver<?> reply) {
+    EtcdException rejection = EtcdError.NO_SPACE.exception();
     if (alarms.committed().contains(ownAlarm)) {
-      reply.onError(refusal);
+      reply.onError(rejection);
       return;
     }
     AlarmRequest raise =
@@ -105,12 +105,12 @@ public final class Quota {
 
           @Override
           public void onError(Throwable t) {
-            reply.onError(refusal);
+            reply.onError(rejection);
           }
 
           @Override
           public void onCompleted() {
-            reply.onError(refusal);
+            reply.onError(rejection);
           }
         });
   }

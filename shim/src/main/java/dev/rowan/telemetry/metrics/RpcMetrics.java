@@ -1,5 +1,6 @@
 package dev.rowan.telemetry.metrics;
 
+import dev.rowan.net.grpc.CallTracers;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;

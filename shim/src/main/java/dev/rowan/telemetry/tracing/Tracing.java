@@ -1,8 +1,8 @@
 package dev.rowan.telemetry.tracing;
 
 import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.HostChannels;
-import dev.rowan.telemetry.metrics.CallTracers;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;

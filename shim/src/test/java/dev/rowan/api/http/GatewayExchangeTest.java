@@ -62,7 +62,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aBodyThatIsTooLargeIsReadToItsEndAndRefused() {
+  void aBodyThatIsTooLargeIsReadToItsEndAndRejected() {
     http.send(GRANT + "\r\n");
     for (int i = 0; i < 10; i++) {
       assertThat(http.chunk("x".repeat(EmbeddedHttp.MESSAGE_BYTES_MAX))).isEmpty();

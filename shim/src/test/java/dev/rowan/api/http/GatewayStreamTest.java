@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import dev.rowan.api.access.ForwardedCredentials;
+import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.LocalChannel;
@@ -12,7 +13,6 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.index.KeyIndex;
-import dev.rowan.telemetry.metrics.CallTracers;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.grpc.stub.StreamObserver;

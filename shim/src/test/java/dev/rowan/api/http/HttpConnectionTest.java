@@ -47,7 +47,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void whatIsNotHttpIsRefusedAfterTheAnswerBeforeIt() {
+  void whatIsNotHttpIsRejectedAfterTheAnswerBeforeIt() {
     assertThat(http.send(HELD + "GARBAGE\r\n\r\n")).isEmpty();
 
     http.reads.remove().run();
@@ -125,7 +125,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aRefusedBodyThatIsCompleteEndsTheConnectionAtOnce() {
+  void aRejectedBodyThatIsCompleteEndsTheConnectionAtOnce() {
     String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n";
 
     assertThat(http.send(head + "xyz")).startsWith("HTTP/1.1 400 ");
@@ -146,7 +146,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aBrokenBodyIsRefusedUnlessTheAnswerHasBegun() {
+  void aBrokenBodyIsRejectedUnlessTheAnswerHasBegun() {
     http.send(STREAM);
     assertThat(http.send("zz\r\n")).startsWith("HTTP/1.1 400 ");
     assertThat(http.leases.cancelled).isTrue();

@@ -92,7 +92,7 @@ class JsonFuzzTest extends FuzzContract {
     }
   }
 
-  /** The objects of a body, and at the end whether it is incomplete or why it was refused. */
+  /** The objects of a body, and at the end whether it is incomplete or why it was rejected. */
   private static List<Object> objects(byte[] body, Choices cuts) {
     List<Object> found = new ArrayList<>();
     BodyBudget budget = new BodyBudget(BYTES_MAX);

@@ -70,7 +70,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void anObjectOfTooManyValuesIsRefused() throws StatusException {
+  void anObjectOfTooManyValuesIsRejected() throws StatusException {
     var objects = new JsonObjects(1 << 20, new BodyBudget(1 << 21));
     String body = "{\"x\":[" + "{},".repeat(60_000) + "{}]}";
     objects.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));

@@ -86,7 +86,7 @@ class JsonTest {
   }
 
   @Test
-  void whatEtcdRefusesIsRefused() {
+  void whatEtcdRejectsIsRejected() {
     for (String json :
         List.of(
             "{\"key\":\"***\"}",
@@ -117,7 +117,7 @@ class JsonTest {
   }
 
   @Test
-  void whatIsNotUtf8IsRefused() {
+  void whatIsNotUtf8IsRejected() {
     ByteString json =
         ByteString.copyFromUtf8("{\"x\":\"")
             .concat(ByteString.copyFrom(new byte[] {(byte) 0xff}))
@@ -128,7 +128,7 @@ class JsonTest {
   }
 
   @Test
-  void halfOfASurrogatePairIsRefused() throws StatusException {
+  void halfOfASurrogatePairIsRejected() throws StatusException {
     AuthUserAddRequest prototype = AuthUserAddRequest.getDefaultInstance();
 
     assertThatThrownBy(() -> message("{\"name\":\"a\\ud83d\"}", prototype))

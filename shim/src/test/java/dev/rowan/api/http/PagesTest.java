@@ -148,7 +148,7 @@ class PagesTest {
   /** H-2, H-3: only linearizable reads need the database. */
   @Test
   void aReadThatIsGivenUpMakesItUnhealthy() throws Exception {
-    gate = read -> read.refuse(EtcdError.TIMED_OUT.exception());
+    gate = read -> read.reject(EtcdError.TIMED_OUT.exception());
 
     assertThat(send("GET", "/health").statusCode()).isEqualTo(503);
     assertThat(send("GET", "/health").body())
@@ -225,14 +225,14 @@ class PagesTest {
   }
 
   @Test
-  void otherPathsAndMethodsAreRefused() throws Exception {
+  void otherPathsAndMethodsAreRejected() throws Exception {
     assertThat(send("GET", "/").body()).isEqualTo("404 page not found\n");
     assertThat(send("GET", "/metrics/x").statusCode()).isEqualTo(404);
     assertThat(send("GET", "/version").statusCode()).isEqualTo(404);
     assertThat(send("POST", "/v3/kv/range").statusCode()).isEqualTo(404);
-    HttpResponse<String> refused = send("POST", "/health");
-    assertThat(refused.statusCode()).isEqualTo(405);
-    assertThat(refused.headers().firstValue("Allow")).contains("GET");
+    HttpResponse<String> rejected = send("POST", "/health");
+    assertThat(rejected.statusCode()).isEqualTo(405);
+    assertThat(rejected.headers().firstValue("Allow")).contains("GET");
     assertThat(send("HEAD", "/livez").statusCode()).isEqualTo(405);
     assertThat(send("POST", "/metrics").statusCode()).isEqualTo(200);
   }

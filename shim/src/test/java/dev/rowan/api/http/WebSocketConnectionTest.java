@@ -101,7 +101,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void anUnknownVersionIsRefusedAndTheConnectionGoesOn() {
+  void anUnknownVersionIsRejectedAndTheConnectionGoesOn() {
     assertThat(upgrade("/v3/lease/keepalive", 99))
         .startsWith("HTTP/1.1 400 ")
         .contains("Sec-WebSocket-Version: 13");

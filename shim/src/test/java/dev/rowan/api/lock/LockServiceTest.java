@@ -87,7 +87,7 @@ class LockServiceTest {
   }
 
   @Test
-  void aWaiterWhoseLeaseExpiredIsRefusedInItsTurn() throws Exception {
+  void aWaiterWhoseLeaseExpiredIsRejectedInItsTurn() throws Exception {
     server.grant(1000, 1);
     server.grant(1, 2);
     assertThat(key(lock(1))).isEqualTo("l/1");
@@ -98,12 +98,12 @@ class LockServiceTest {
 
     unlock("l/1");
 
-    assertRefused(expired, "mutex: session is expired");
+    assertRejected(expired, "mutex: session is expired");
   }
 
   @Test
-  void aMissingLeaseIsRefused() {
-    assertRefused(lock(404), "etcdserver: requested lease not found");
+  void aMissingLeaseIsRejected() {
+    assertRejected(lock(404), "etcdserver: requested lease not found");
   }
 
   @Test
@@ -135,7 +135,7 @@ class LockServiceTest {
         auth.authenticate(login).getToken());
     var token = MetadataUtils.newAttachHeadersInterceptor(headers);
 
-    assertRefused(lock(1), "etcdserver: user name is empty");
+    assertRejected(lock(1), "etcdserver: user name is empty");
     assertThat(key(lock(ClientInterceptors.intercept(server.channel(), token), 1)))
         .isEqualTo("l/1");
   }
@@ -161,7 +161,7 @@ class LockServiceTest {
     var _ = LockGrpc.newBlockingStub(server.channel()).unlock(request);
   }
 
-  private static void assertRefused(ListenableFuture<LockResponse> call, String text) {
+  private static void assertRejected(ListenableFuture<LockResponse> call, String text) {
     assertThatThrownBy(() -> key(call)).hasRootCauseMessage("UNKNOWN: " + text);
   }
 }

@@ -24,17 +24,17 @@ final class ReadersTest {
     Readers readers = new Readers(queue::add, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     queue.remove().run();
-    readers.refuseLate(System.nanoTime());
+    readers.rejectLate(System.nanoTime());
 
     assertThat(answers.seen).containsExactly("v", "completed");
   }
 
   @Test
-  void readThatWaitsForTooLongIsRefusedAndItsAnswerDropped() {
+  void readThatWaitsForTooLongIsRejectedAndItsAnswerDropped() {
     Readers readers = new Readers(queue::add, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
-    readers.refuseLate(System.nanoTime());
-    readers.refuseLate(System.nanoTime());
+    readers.rejectLate(System.nanoTime());
+    readers.rejectLate(System.nanoTime());
     queue.remove().run();
 
     assertThat(answers.seen).containsExactly(EtcdError.TIMED_OUT);
@@ -44,7 +44,7 @@ final class ReadersTest {
   void readHasItsTime() {
     Readers readers = new Readers(queue::add, Duration.ofDays(1));
     readers.run(reply -> answer(reply, "v"), answers);
-    readers.refuseLate(System.nanoTime());
+    readers.rejectLate(System.nanoTime());
 
     assertThat(answers.seen).isEmpty();
   }
@@ -57,7 +57,7 @@ final class ReadersTest {
         reply -> {
           long late = System.nanoTime() + timeout.toNanos();
           reply.progress();
-          readers.refuseLate(late);
+          readers.rejectLate(late);
           answer(reply, "v");
         },
         answers);
@@ -80,7 +80,7 @@ final class ReadersTest {
   }
 
   @Test
-  void readForWhichThereIsNoRoomIsRefused() {
+  void readForWhichThereIsNoRoomIsRejected() {
     Readers readers =
         new Readers(
             _ -> {
@@ -91,8 +91,8 @@ final class ReadersTest {
     assertThatThrownBy(() -> readers.run(reply -> answer(reply, "v"), answers))
         .isInstanceOfSatisfying(
             EtcdException.class,
-            refusal -> assertThat(refusal.error()).isEqualTo(EtcdError.TOO_MANY_REQUESTS));
-    readers.refuseLate(System.nanoTime());
+            rejection -> assertThat(rejection.error()).isEqualTo(EtcdError.TOO_MANY_REQUESTS));
+    readers.rejectLate(System.nanoTime());
     assertThat(answers.seen).isEmpty();
   }
 

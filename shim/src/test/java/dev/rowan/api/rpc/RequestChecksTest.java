@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is refused by looking at a request alone. */
+/** What is rejected by looking at a request alone. */
 class RequestChecksTest {
   private static final int OPS_MAX = 3;
 
@@ -52,10 +52,10 @@ class RequestChecksTest {
     return txn;
   }
 
-  private static void assertRefused(EtcdError error, ThrowingCallable check) {
+  private static void assertRejected(EtcdError error, ThrowingCallable check) {
     assertThatThrownBy(check)
         .isInstanceOfSatisfying(
-            EtcdException.class, refusal -> assertThat(refusal.error()).isEqualTo(error));
+            EtcdException.class, rejection -> assertThat(rejection.error()).isEqualTo(error));
   }
 
   private void assertAllowed(TxnRequest.Builder txn) {
@@ -63,12 +63,12 @@ class RequestChecksTest {
   }
 
   @Test
-  void emptyKeysAreRefused() {
-    assertRefused(EtcdError.EMPTY_KEY, () -> checks.range(RangeRequest.getDefaultInstance()));
-    assertRefused(EtcdError.EMPTY_KEY, () -> checks.put(PutRequest.getDefaultInstance()));
-    assertRefused(
+  void emptyKeysAreRejected() {
+    assertRejected(EtcdError.EMPTY_KEY, () -> checks.range(RangeRequest.getDefaultInstance()));
+    assertRejected(EtcdError.EMPTY_KEY, () -> checks.put(PutRequest.getDefaultInstance()));
+    assertRejected(
         EtcdError.EMPTY_KEY, () -> checks.deleteRange(DeleteRangeRequest.getDefaultInstance()));
-    assertRefused(EtcdError.EMPTY_KEY, () -> checks.txn(then(put("")).build()));
+    assertRejected(EtcdError.EMPTY_KEY, () -> checks.txn(then(put("")).build()));
   }
 
   /** KV-20. */
@@ -91,7 +91,7 @@ class RequestChecksTest {
     if (allowed) {
       checks.rangeStream(request);
     } else {
-      assertRefused(EtcdError.STREAM_SORTED, () -> checks.rangeStream(request));
+      assertRejected(EtcdError.STREAM_SORTED, () -> checks.rangeStream(request));
     }
   }
 
@@ -100,10 +100,10 @@ class RequestChecksTest {
   void whatIsIgnoredMayNotBeGiven() {
     PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes("a"));
 
-    assertRefused(
+    assertRejected(
         EtcdError.VALUE_PROVIDED,
         () -> checks.put(put.clone().setIgnoreValue(true).setValue(bytes("v")).build()));
-    assertRefused(
+    assertRejected(
         EtcdError.LEASE_PROVIDED,
         () -> checks.put(put.clone().setIgnoreLease(true).setLease(7).build()));
   }
@@ -112,11 +112,11 @@ class RequestChecksTest {
   @Test
   void operationsAreCountedAlongThePath() {
     assertAllowed(then(put("a"), put("b"), put("c")));
-    assertRefused(
+    assertRejected(
         EtcdError.TOO_MANY_OPS,
         () -> checks.txn(then(put("a"), put("b"), put("c"), put("d")).build()));
     assertAllowed(then(put("a"), nested(then(put("b")))));
-    assertRefused(
+    assertRejected(
         EtcdError.TOO_MANY_OPS,
         () -> checks.txn(then(put("a"), nested(then(put("b"), put("c")))).build()));
   }
@@ -124,8 +124,8 @@ class RequestChecksTest {
   /** KV-55. */
   @Test
   void aBranchMayNotPutAKeyTwiceNorPutAndDeleteIt() {
-    assertRefused(EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), put("a")).build()));
-    assertRefused(
+    assertRejected(EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), put("a")).build()));
+    assertRejected(
         EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("b"), delete("a", "c")).build()));
     assertAllowed(then(put("c"), delete("a", "c")));
     assertAllowed(then(delete("a", ""), delete("a", "")));
@@ -136,7 +136,7 @@ class RequestChecksTest {
   @Test
   void branchesOfANestedTransactionMayPutTheSameKey() {
     assertAllowed(then(nested(then(put("a")).addFailure(put("a")))));
-    assertRefused(
+    assertRejected(
         EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), nested(then(put("a")))).build()));
   }
 

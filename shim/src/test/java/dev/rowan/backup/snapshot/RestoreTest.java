@@ -81,7 +81,7 @@ class RestoreTest {
     return Restore.restore(new RestoreSource(file(), true, 0), target(), Progress.IGNORED);
   }
 
-  private void assertRefused(String why) throws LogException {
+  private void assertRejected(String why) throws LogException {
     assertThatThrownBy(this::restore)
         .isInstanceOf(CommandException.class)
         .hasMessageContaining(why);
@@ -111,7 +111,7 @@ class RestoreTest {
   /** Otherwise Rowan couldn't start with the restored store. */
   @ParameterizedTest
   @ValueSource(strings = {"authUsers", "authRoles", "auth"})
-  void usersAndRolesThatCannotBeReadAreRefused(String bucket) throws Exception {
+  void usersAndRolesThatCannotBeReadAreRejected(String bucket) throws Exception {
     put(2, 0, A);
     writer.bucket(bucket).put(A, ByteString.copyFromUtf8("not it"));
 
@@ -214,48 +214,48 @@ class RestoreTest {
   }
 
   @Test
-  void missingRevisionIsRefused() throws Exception {
+  void missingRevisionIsRejected() throws Exception {
     put(2, 0, A);
     put(4, 0, A);
 
-    assertRefused("it has no revision 3");
+    assertRejected("it has no revision 3");
   }
 
   @Test
-  void moreChangesThanARevisionHoldsAreRefused() throws Exception {
+  void moreChangesThanARevisionHoldsAreRejected() throws Exception {
     put(2, RowId.SUB_MAX, A);
     put(3, RowId.SUB_MAX + 1L, A);
 
-    assertRefused("revision 3 changes more than 4194304 keys");
+    assertRejected("revision 3 changes more than 4194304 keys");
   }
 
   @Test
-  void revisionBeyondRowansIsRefused() throws Exception {
+  void revisionBeyondRowansIsRejected() throws Exception {
     put(RowId.REVISION_MAX + 1, 0, A);
 
-    assertRefused("2199023255552");
+    assertRejected("2199023255552");
   }
 
   @Test
-  void changeOfAnotherRevisionIsRefused() throws Exception {
+  void changeOfAnotherRevisionIsRejected() throws Exception {
     keys.put(
         new RevisionKey(2, 0, false).encode(),
         KeyValue.newBuilder().setKey(A).setModRevision(3).build().toByteString());
 
-    assertRefused("the change at 2/0 is of another revision");
+    assertRejected("the change at 2/0 is of another revision");
   }
 
   @Test
-  void storageOfANewerEtcdIsRefused() throws Exception {
+  void storageOfANewerEtcdIsRejected() throws Exception {
     writer
         .bucket(EtcdBuckets.META)
         .put(EtcdBuckets.STORAGE_VERSION, ByteString.copyFromUtf8("3.8.0"));
 
-    assertRefused("storage version 3.8.0");
+    assertRejected("storage version 3.8.0");
   }
 
   @Test
-  void otherProgramsFileIsRefused() throws Exception {
+  void otherProgramsFileIsRejected() throws Exception {
     Files.writeString(file(), "x".repeat(9000));
 
     assertThatThrownBy(
@@ -271,7 +271,7 @@ class RestoreTest {
   }
 
   @Test
-  void storeThatIsNotEmptyIsRefused() throws Exception {
+  void storeThatIsNotEmptyIsRejected() throws Exception {
     put(2, 0, A);
     Head first = restore().head();
 

@@ -26,7 +26,7 @@ class StoredLeaseTest {
   }
 
   @Test
-  void damageIsRefused() {
+  void damageIsRejected() {
     assertThatThrownBy(() -> StoredLease.decode(bytes("0807108080")))
         .isInstanceOf(DamagedException.class);
   }

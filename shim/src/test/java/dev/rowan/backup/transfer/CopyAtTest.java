@@ -83,7 +83,7 @@ class CopyAtTest {
   }
 
   @Test
-  void aMomentThatIsNotThereIsRefused() {
+  void aMomentThatIsNotThereIsRejected() {
     assertThatThrownBy(() -> Copy.copy(from, endpoint("copy.db"), revision(99), Progress.IGNORED))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("future revision");

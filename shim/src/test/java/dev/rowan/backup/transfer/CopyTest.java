@@ -125,7 +125,7 @@ class CopyTest {
   }
 
   @Test
-  void aSourceThatIsServedIsRefused() throws Exception {
+  void aSourceThatIsServedIsRejected() throws Exception {
     Endpoint from = filled();
     try (RevisionLog served = from.open(false)) {
       assertThat(served.head().revision()).isEqualTo(4);

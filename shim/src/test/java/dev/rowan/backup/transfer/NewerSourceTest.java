@@ -68,7 +68,7 @@ class NewerSourceTest {
   }
 
   @Test
-  void anOldCopyIsRefused() throws Exception {
+  void anOldCopyIsRejected() throws Exception {
     start();
     etcdWrites();
 

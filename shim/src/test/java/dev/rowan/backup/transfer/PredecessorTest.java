@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a start is refused because of an etcd's data. PredecessorIT runs the commands. */
+/** When a start is rejected because of an etcd's data. PredecessorIT runs the commands. */
 class PredecessorTest {
   @TempDir Path folder;
   private Path etcd;

@@ -158,7 +158,7 @@ class ManifestsTest {
   }
 
   @Test
-  void hiddenSecretsSayWhyTheyAreRefused() {
+  void hiddenSecretsSayWhyTheyAreRejected() {
     Manifests manifests = new Manifests(false);
     Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
         .forEach(manifests::add);

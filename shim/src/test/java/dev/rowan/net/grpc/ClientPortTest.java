@@ -106,7 +106,7 @@ class ClientPortTest {
   }
 
   @Test
-  void anOversizedMessageIsRefusedWithEtcdsTextAndTheConnectionLives() {
+  void anOversizedMessageIsRejectedWithEtcdsTextAndTheConnectionLives() {
     var kv = KVGrpc.newBlockingStub(channel(port.urls().getFirst()));
     PutRequest large = put(3_000_000);
 
@@ -147,7 +147,7 @@ class ClientPortTest {
 
   /** C-7. */
   @Test
-  void aClientVersionThatIsNotUtf8IsRefused() throws Exception {
+  void aClientVersionThatIsNotUtf8IsRejected() throws Exception {
     for (byte[] version : new byte[][] {{'3', '.', '7'}, {}, {(byte) 0xc3, (byte) 0xa4}}) {
       assertThat(putWithVersion(version)).isEqualTo("0");
     }

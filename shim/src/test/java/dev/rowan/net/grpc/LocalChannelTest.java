@@ -17,7 +17,6 @@ import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.telemetry.metrics.CallTracers;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -99,7 +98,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void whatThereIsNotIsRefusedAsOnThePort() throws Exception {
+  void whatThereIsNotIsRejectedAsOnThePort() throws Exception {
     var channel = inner();
 
     assertThatThrownBy(() ->

@@ -29,7 +29,7 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
   protected void read(byte[] input) throws Http2Exception {
     Choices choices = new Choices(input);
     byte[] body = body(choices);
-    int refusedAt = prefixEndOfFirstTooLarge(body);
+    int rejectedAt = prefixEndOfFirstTooLarge(body);
     var passed = new Passed();
     Http2ConnectionHandler handler =
         new Http2ConnectionHandlerBuilder().server(true).frameListener(passed).build();
@@ -51,9 +51,9 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
       sent += size;
     }
 
-    assertThat(passed.reset).isEqualTo(refusedAt >= 0);
-    if (refusedAt >= 0) {
-      assertThat(refusedAt).isBetween(before + 1, sent);
+    assertThat(passed.reset).isEqualTo(rejectedAt >= 0);
+    if (rejectedAt >= 0) {
+      assertThat(rejectedAt).isBetween(before + 1, sent);
     }
     assertThat(passed.data.toByteArray())
         .isEqualTo(Arrays.copyOf(body, passed.reset ? before : sent));

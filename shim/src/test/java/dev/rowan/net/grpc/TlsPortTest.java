@@ -91,20 +91,20 @@ class TlsPortTest {
   }
 
   @Test
-  void aClientIsKnownByItsCertificateAndRefusedWithoutOne() throws Exception {
+  void aClientIsKnownByItsCertificateAndRejectedWithoutOne() throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of());
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, authority.client("alice"))).isNotNull();
       assertThat(port.callers).containsExactly("CN=alice");
-      assertRefused(port, null);
-      assertRefused(port, new Authority().client("mallory"));
+      assertRejected(port, null);
+      assertRejected(port, new Authority().client("mallory"));
       assertThat(port.callers).hasSize(1);
     }
   }
 
   @Test
-  void aRevokedCertificateIsRefusedOnceTheListSaysSo() throws Exception {
+  void aRevokedCertificateIsRejectedOnceTheListSaysSo() throws Exception {
     X509Bundle alice = authority.client("alice");
     X509Bundle bob = authority.client("bob");
     Path list = Files.write(directory.resolve("crl"), authority.revoking(bob));
@@ -112,11 +112,11 @@ class TlsPortTest {
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, alice)).isNotNull();
-      assertRefused(port, bob);
+      assertRejected(port, bob);
 
       Files.write(list, authority.revoking(alice, bob));
 
-      assertRefused(port, alice);
+      assertRejected(port, alice);
     }
   }
 
@@ -159,7 +159,7 @@ class TlsPortTest {
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, authority.client("alice", "b.example"))).isNotNull();
-      assertRefused(port, authority.client("a.example"));
+      assertRejected(port, authority.client("a.example"));
     }
   }
 
@@ -200,7 +200,7 @@ class TlsPortTest {
   }
 
   @Test
-  void anOldVersionIsRefused() throws Exception {
+  void anOldVersionIsRejected() throws Exception {
     try (var tls = TlsContexts.open(config(ANYBODY, List.of("TLSv1.3")));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, null)).isNotNull();
@@ -249,7 +249,7 @@ class TlsPortTest {
         List.of());
   }
 
-  private void assertRefused(OpenPort port, @Nullable X509Bundle client) {
+  private void assertRejected(OpenPort port, @Nullable X509Bundle client) {
     assertThatThrownBy(() -> range(port, client))
         .extracting(e -> Status.fromThrowable(e).getCode())
         .isEqualTo(Status.Code.UNAVAILABLE);

@@ -43,7 +43,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void strangersAreRefused() throws Exception {
+  void strangersAreRejected() throws Exception {
     PeerTls member = open(member("one", authority.server()), required(null, List.of()), List.of());
     Authority elsewhere = new Authority();
     List<Path> files = member("stranger", elsewhere.server());
@@ -84,7 +84,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void revokedCertificatesAreRefusedOnBothSides() throws Exception {
+  void revokedCertificatesAreRejectedOnBothSides() throws Exception {
     X509Bundle revoked = authority.server();
     Path crl = Files.write(directory.resolve("crl"), authority.revoking(revoked));
     PeerTls gone = open(member("gone", revoked), required(null, List.of()), List.of());
@@ -194,7 +194,7 @@ class PeerContextsTest {
     return new PeerTlsConfig(own, files.get(0), files.get(1), names, Callers.ADDRESS);
   }
 
-  /** Runs a handshake to its end. Throws if either side refuses the other. */
+  /** Runs a handshake to its end. Throws if either side rejects the other. */
   private static void connect(PeerTls from, PeerTls to, String host) throws SSLException {
     SSLEngine client = from.client().newEngine(ByteBufAllocator.DEFAULT, host, 2380);
     SSLEngine server = to.server().newEngine(ByteBufAllocator.DEFAULT, "127.0.0.1", 1);

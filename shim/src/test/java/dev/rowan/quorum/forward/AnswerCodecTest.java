@@ -103,7 +103,7 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void refusalsComeBackAsTheyAreButThatTheOtherStops() throws Exception {
+  void rejectionsComeBackAsTheyAreButThatTheOtherStops() throws Exception {
     for (EtcdError error : EtcdError.values()) {
       EtcdException read = (EtcdException) decode(AnswerCodec.encode(error.exception()), PUT);
 
@@ -113,14 +113,14 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void theRefusalOfANewerVersionIsAnInternalError() throws Exception {
+  void theRejectionOfANewerVersionIsAnInternalError() throws Exception {
     Answer answer = Answer.newBuilder().setRefusal("NOT_KNOWN_YET").build();
 
     assertThat(((EtcdException) decode(answer, PUT)).error()).isEqualTo(EtcdError.INTERNAL);
   }
 
   @Test
-  void whatIsNoAnswerToTheCommandIsRefused() {
+  void whatIsNoAnswerToTheCommandIsRejected() {
     Answer none = Answer.getDefaultInstance();
     Answer torn = Answer.newBuilder().setResponse(ByteString.copyFromUtf8("\n")).build();
     Command<?> renewal = new Command.Auth<>(new AuthCommand.RenewToken(ByteString.EMPTY));

@@ -29,7 +29,7 @@ class CommandCodecFuzzTest extends FuzzContract {
     try {
       var sent = dev.rowan.proto.rowanpb.Command.parseFrom(input);
       if (sent.getDowngrade().getAction() == DowngradeAction.UNRECOGNIZED) {
-        return; // The service refuses it, so no member sends it.
+        return; // The service rejects it, so no member sends it.
       }
       Command<?> command = CommandCodec.decode(sent);
       Caller caller = CommandCodec.caller(sent);

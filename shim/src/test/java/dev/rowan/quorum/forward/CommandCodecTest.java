@@ -80,7 +80,7 @@ final class CommandCodecTest {
   }
 
   @Test
-  void commandOfANewerVersionIsRefused() {
+  void commandOfANewerVersionIsRejected() {
     assertThatThrownBy(
             () -> CommandCodec.decode(dev.rowan.proto.rowanpb.Command.getDefaultInstance()))
         .isInstanceOf(IllegalStateException.class)

@@ -38,11 +38,11 @@ class MemberListTest {
     return MemberChange.newBuilder().setToken(7).setLearnersMax(1);
   }
 
-  /** Applies a change; returns why it was refused. */
+  /** Applies a change; returns why it was rejected. */
   private @Nullable EtcdError apply(MemberChange.Builder change) {
     MemberList.Outcome outcome = members.decide(change.build());
     members = outcome.memberList();
-    return outcome.refusal();
+    return outcome.rejection();
   }
 
   @Test
@@ -142,7 +142,7 @@ class MemberListTest {
   }
 
   @Test
-  void refusedChangesAreCounted() {
+  void rejectedChangesAreCounted() {
     assertThat(members.changes()).isEqualTo(1);
     apply(change().setPromote(404));
     assertThat(members.changes()).isEqualTo(2);

@@ -16,7 +16,7 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a change of members that the leader refuses for the moment. */
+/** What becomes of a change of members that the leader rejects for the moment. */
 class MemberRequestsTest {
   private static final long SELF = 1;
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -32,7 +32,7 @@ class MemberRequestsTest {
     timer.shutdownNow();
   }
 
-  private static MemberAnswer refusal(EtcdError error) {
+  private static MemberAnswer rejection(EtcdError error) {
     return MemberAnswer.newBuilder().setRefusal(error.name()).build();
   }
 
@@ -62,7 +62,7 @@ class MemberRequestsTest {
   /** As on a busy machine, where a follower may answer the leader late. */
   @Test
   void aQuorumThatIsUnhealthyForAMomentIsChanged() {
-    var answer = ask(LONG, attempt -> attempt == 1 ? refusal(EtcdError.UNHEALTHY) : DONE);
+    var answer = ask(LONG, attempt -> attempt == 1 ? rejection(EtcdError.UNHEALTHY) : DONE);
 
     assertThat(answer).succeedsWithin(LONG).isEqualTo(Members.getDefaultInstance());
     assertThat(attempts).hasValue(2);
@@ -70,7 +70,7 @@ class MemberRequestsTest {
 
   @Test
   void aQuorumThatStaysUnhealthyIsNotChanged() {
-    var answer = ask(Duration.ofMillis(100), attempt -> refusal(EtcdError.UNHEALTHY));
+    var answer = ask(Duration.ofMillis(100), attempt -> rejection(EtcdError.UNHEALTHY));
 
     assertThat(answer)
         .failsWithin(LONG)
@@ -91,7 +91,7 @@ class MemberRequestsTest {
                 Duration.ofMillis(500),
                 attempt -> {
                   call.cancel(null);
-                  return attempt == 1 ? refusal(EtcdError.UNHEALTHY) : DONE;
+                  return attempt == 1 ? rejection(EtcdError.UNHEALTHY) : DONE;
                 }));
 
     assertThat(answer).failsWithin(LONG);
@@ -99,8 +99,8 @@ class MemberRequestsTest {
   }
 
   @Test
-  void otherRefusalsAreAnsweredAtOnce() {
-    var answer = ask(LONG, attempt -> refusal(EtcdError.TOO_FEW_MEMBERS));
+  void otherRejectionsAreAnsweredAtOnce() {
+    var answer = ask(LONG, attempt -> rejection(EtcdError.TOO_FEW_MEMBERS));
 
     assertThat(answer)
         .failsWithin(LONG)

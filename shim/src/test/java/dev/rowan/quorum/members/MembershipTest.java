@@ -40,13 +40,13 @@ class MembershipTest {
   void theMemberThatProposedAChangeLearnsItsOutcome() {
     begin();
     var made = membership.outcome(2);
-    var refused = membership.outcome(3);
+    var rejected = membership.outcome(3);
     membership.apply(change(2).setAdd(MemberListTest.voter(2)).build());
     membership.apply(change(3).setRemove(404).build());
 
-    assertThat(made.resultNow().refusal()).isNull();
+    assertThat(made.resultNow().rejection()).isNull();
     assertThat(made.resultNow().memberList().members()).hasSize(2);
-    assertThat(refused.resultNow().refusal()).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
+    assertThat(rejected.resultNow().rejection()).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
   }
 
   @Test

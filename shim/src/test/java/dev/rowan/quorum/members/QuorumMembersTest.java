@@ -53,7 +53,7 @@ class QuorumMembersTest {
     return group.member(asked).cluster().memberPromote(request).getMembersList();
   }
 
-  private static void refused(EtcdError error, ThrowingCallable call) {
+  private static void rejected(EtcdError error, ThrowingCallable call) {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
@@ -95,14 +95,15 @@ class QuorumMembersTest {
       InetSocketAddress listen = Ports.freeAddress();
       long id = add(group, follower, MemberGroup.place(listen), true).getMember().getID();
 
-      refused(EtcdError.LEARNER_NOT_READY, () -> promote(group, follower, id));
-      refused(EtcdError.MEMBER_NOT_FOUND, () -> promote(group, follower, 404));
-      refused(EtcdError.NO_LEARNER, () -> promote(group, follower, follower));
-      refused(EtcdError.TOO_MANY_LEARNERS, () -> add(group, follower, MemberGroup.nowhere(), true));
+      rejected(EtcdError.LEARNER_NOT_READY, () -> promote(group, follower, id));
+      rejected(EtcdError.MEMBER_NOT_FOUND, () -> promote(group, follower, 404));
+      rejected(EtcdError.NO_LEARNER, () -> promote(group, follower, follower));
+      rejected(
+          EtcdError.TOO_MANY_LEARNERS, () -> add(group, follower, MemberGroup.nowhere(), true));
 
       group.open(id, listen);
       group.awaitRole(id, Peer.Role.LEARNER);
-      refused(EtcdError.NOT_FOR_LEARNERS, () -> list(group, id));
+      rejected(EtcdError.NOT_FOR_LEARNERS, () -> list(group, id));
       assertThat(group.member(id).members().leadership().place().learner()).isTrue();
       await()
           .atMost(MemberGroup.PATIENCE)
@@ -133,7 +134,7 @@ class QuorumMembersTest {
       assertThat(group.member(follower).raft().stopped().get(20, TimeUnit.SECONDS))
           .isInstanceOf(RaftStop.Removed.class);
       group.close(follower);
-      refused(EtcdError.MEMBER_NOT_FOUND, () -> remove(group, leader, follower));
+      rejected(EtcdError.MEMBER_NOT_FOUND, () -> remove(group, leader, follower));
       assertThat(add(group, leader, url, true).getMembersList()).hasSize(3);
     }
   }
@@ -183,7 +184,7 @@ class QuorumMembersTest {
 
   /** --strict-reconfig-check. */
   @Test
-  void whatWouldCostTheQuorumIsRefused() throws Exception {
+  void whatWouldCostTheQuorumIsRejected() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long leader = group.awaitLeader();
       long away = group.aFollower();
@@ -193,10 +194,10 @@ class QuorumMembersTest {
       await()
           .atMost(MemberGroup.PATIENCE)
           .ignoreException(StatusRuntimeException.class)
-          .untilAsserted(() -> refused(EtcdError.UNHEALTHY, () -> remove(group, other, leader)));
+          .untilAsserted(() -> rejected(EtcdError.UNHEALTHY, () -> remove(group, other, leader)));
 
-      refused(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), false));
-      refused(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), true));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), false));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), true));
       assertThat(list(group, other)).hasSize(3);
       assertThat(remove(group, other, away)).hasSize(2);
       await()
@@ -208,13 +209,13 @@ class QuorumMembersTest {
   @Test
   void aQuorumThatHasNotStartedIsNotAddedTo() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder)) {
-      refused(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
-      refused(EtcdError.PEER_URL_EXISTS, () -> add(group, 1, group.url(1), true));
+      rejected(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
+      rejected(EtcdError.PEER_URL_EXISTS, () -> add(group, 1, group.url(1), true));
       long second = add(group, 1, MemberGroup.nowhere(), false).getMember().getID();
 
-      refused(EtcdError.TOO_FEW_MEMBERS, () -> add(group, 1, MemberGroup.nowhere(), false));
-      refused(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
-      refused(EtcdError.LEARNER_NOT_READY, () -> promote(group, 1, second));
+      rejected(EtcdError.TOO_FEW_MEMBERS, () -> add(group, 1, MemberGroup.nowhere(), false));
+      rejected(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
+      rejected(EtcdError.LEARNER_NOT_READY, () -> promote(group, 1, second));
       assertThat(remove(group, 1, second)).hasSize(1);
     }
   }
@@ -225,7 +226,7 @@ class QuorumMembersTest {
       add(group, 1, MemberGroup.nowhere(), false);
 
       assertThat(add(group, 1, MemberGroup.nowhere(), false).getMembersList()).hasSize(3);
-      refused(EtcdError.BAD_MEMBER_URLS, () -> add(group, 1, "127.0.0.1:3", false));
+      rejected(EtcdError.BAD_MEMBER_URLS, () -> add(group, 1, "127.0.0.1:3", false));
     }
   }
 
@@ -253,7 +254,7 @@ class QuorumMembersTest {
       group.moved(follower, listen);
       group.open(follower, RaftConfig.Start.NEW);
       await().atMost(MemberGroup.PATIENCE).until(() -> list(group, follower).size() == 3);
-      refused(
+      rejected(
           EtcdError.MEMBER_NOT_FOUND,
           () -> group.member(leader).cluster().memberUpdate(request.toBuilder().setID(4).build()));
     }
@@ -314,8 +315,8 @@ class QuorumMembersTest {
           .atMost(MemberGroup.PATIENCE)
           .until(() -> !group.member(left).members().leadership().place().leaderKnown());
 
-      refused(EtcdError.UNHEALTHY, () -> add(group, left, MemberGroup.nowhere(), false));
-      refused(EtcdError.TIMED_OUT, () -> remove(group, left, left));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, left, MemberGroup.nowhere(), false));
+      rejected(EtcdError.TIMED_OUT, () -> remove(group, left, left));
       assertThat(group.member(left).members().leadership().place().appliedIndex()).isPositive();
     }
   }
@@ -336,7 +337,7 @@ class QuorumMembersTest {
           .untilAsserted(
               () -> assertThat(list(group, left)).extracting(Member::getID).containsExactly(left));
       long other = left == 1 ? 2 : 1;
-      refused(EtcdError.MEMBER_NOT_FOUND, () -> remove(group, left, other));
+      rejected(EtcdError.MEMBER_NOT_FOUND, () -> remove(group, left, other));
       assertThat(add(group, left, group.url(other), false).getMembersList()).hasSize(2);
     }
   }

@@ -57,23 +57,23 @@ class ReconfigurationCheckTest {
     return this;
   }
 
-  private @Nullable EtcdError refusal(boolean strict, MemberChange.Builder change) {
+  private @Nullable EtcdError rejection(boolean strict, MemberChange.Builder change) {
     return new ReconfigurationCheck(
             1, () -> new Seen(LAST_INDEX, voters, progress), ELECTION, strict)
-        .refusal(change.build(), MemberList.first(listed));
+        .rejection(change.build(), MemberList.first(listed));
   }
 
   private @Nullable EtcdError adding(boolean learner) {
-    return refusal(
+    return rejection(
         true, MemberChange.newBuilder().setAdd(Member.newBuilder().setId(9).setLearner(learner)));
   }
 
   private @Nullable EtcdError removing(long id) {
-    return refusal(true, MemberChange.newBuilder().setRemove(id));
+    return rejection(true, MemberChange.newBuilder().setRemove(id));
   }
 
   private @Nullable EtcdError promoting(long id) {
-    return refusal(true, MemberChange.newBuilder().setPromote(id));
+    return rejection(true, MemberChange.newBuilder().setPromote(id));
   }
 
   @Test
@@ -165,10 +165,10 @@ class ReconfigurationCheckTest {
   void withoutStrictnessOnlyLearnersAreChecked() {
     voter(1).down(2).down(3).learner(4, 0);
 
-    assertThat(refusal(false, MemberChange.newBuilder().setAdd(Member.newBuilder().setId(9))))
+    assertThat(rejection(false, MemberChange.newBuilder().setAdd(Member.newBuilder().setId(9))))
         .isNull();
-    assertThat(refusal(false, MemberChange.newBuilder().setRemove(1))).isNull();
-    assertThat(refusal(false, MemberChange.newBuilder().setPromote(4)))
+    assertThat(rejection(false, MemberChange.newBuilder().setRemove(1))).isNull();
+    assertThat(rejection(false, MemberChange.newBuilder().setPromote(4)))
         .isEqualTo(EtcdError.LEARNER_NOT_READY);
   }
 
@@ -176,9 +176,9 @@ class ReconfigurationCheckTest {
   void otherChangesAreNotChecked() {
     voter(1).down(2).down(3);
 
-    assertThat(refusal(true, MemberChange.newBuilder().setUpdate(Member.newBuilder().setId(2))))
+    assertThat(rejection(true, MemberChange.newBuilder().setUpdate(Member.newBuilder().setId(2))))
         .isNull();
-    assertThat(refusal(true, MemberChange.newBuilder().setPublish(Member.newBuilder().setId(2))))
+    assertThat(rejection(true, MemberChange.newBuilder().setPublish(Member.newBuilder().setId(2))))
         .isNull();
   }
 }

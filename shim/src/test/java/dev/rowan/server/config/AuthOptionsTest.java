@@ -46,7 +46,7 @@ class AuthOptionsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"--auth-token-ttl=-1", "--auth-token-ttl=5s", "--auth-token-ttl=1000000001"})
-  void invalidTokenTtlIsRefused(String flag) {
+  void invalidTokenTtlIsRejected(String flag) {
     assertThatThrownBy(() -> serve(flag))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--auth-token-ttl")
@@ -55,7 +55,7 @@ class AuthOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--bcrypt-cost=3", "--bcrypt-cost=32", "--bcrypt-cost=x"})
-  void costOutOfRangeIsRefused(String flag) {
+  void costOutOfRangeIsRejected(String flag) {
     assertThatThrownBy(() -> serve(flag))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--bcrypt-cost")
@@ -71,7 +71,7 @@ class AuthOptionsTest {
         "--auth-token=jwt,ttl=1=2",
         "--auth-token=jwt,ttl=1m,ttl=2m"
       })
-  void unknownTokenTypeIsRefused(String flag) {
+  void unknownTokenTypeIsRejected(String flag) {
     assertThatThrownBy(() -> serve(flag))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--auth-token")

@@ -219,7 +219,7 @@ class ConfigFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"&a [[*a]]", "{a: b}", "[a, {b: c}]"})
-  void nestedValuesAreRefused(String value) throws IOException {
+  void nestedValuesAreRejected(String value) throws IOException {
     String file = file("name: " + value);
 
     assertThatThrownBy(() -> serve("--config-file=" + file))
@@ -227,7 +227,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void deepNestingIsRefused() throws IOException {
+  void deepNestingIsRejected() throws IOException {
     String file = file("name: " + "[".repeat(10_000));
 
     assertThatThrownBy(() -> serve("--config-file=" + file))

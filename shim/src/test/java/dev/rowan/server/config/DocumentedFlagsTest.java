@@ -30,7 +30,7 @@ class DocumentedFlagsTest {
     return flag.fallback.isEmpty() ? "-" : flag.fallback;
   }
 
-  /** Brackets contain the values that refused flags may have. */
+  /** Brackets contain the values that rejected flags may have. */
   @Test
   void otherFlagsOfEtcdAreThoseOfTheCode() throws IOException {
     String section = Documents.section(Documents.CONFIGURATION, "Other flags of etcd");

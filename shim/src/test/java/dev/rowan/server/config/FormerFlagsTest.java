@@ -53,7 +53,7 @@ class FormerFlagsTest {
         + " Rowan: leave it out, or set it to false'",
     "--experimental-nonsense, unknown flag --experimental-nonsense"
   })
-  void whatRowanWouldBreakIsRefused(String line, String message) {
+  void whatRowanWouldBreakIsRejected(String line, String message) {
     assertThatThrownBy(() -> serve(line)).isInstanceOf(UsageException.class).hasMessage(message);
   }
 }

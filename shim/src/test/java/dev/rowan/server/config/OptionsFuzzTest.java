@@ -92,16 +92,16 @@ class OptionsFuzzTest extends FuzzContract {
   protected void read(byte[] input) throws IOException {
     Files.write(file, input);
     String text = new String(input, StandardCharsets.UTF_8);
-    String refusal = refusal(List.of("--config-file=" + file));
+    String rejection = rejection(List.of("--config-file=" + file));
     // After the endpoint, the same text is part of a name or a value that errors may quote.
     if (text.startsWith(ENDPOINT) && text.indexOf(SECRET, ENDPOINT.length()) < 0) {
-      assertThat(refusal).doesNotContain(SECRET);
+      assertThat(rejection).doesNotContain(SECRET);
     }
-    var _ = refusal(text.lines().toList());
+    var _ = rejection(text.lines().toList());
   }
 
   /** The error for a command line. Empty if there is none. */
-  private static String refusal(List<String> args) {
+  private static String rejection(List<String> args) {
     try {
       assertThat(CommandLine.parse(args, Map.of(), false)).isNotNull();
       return "";

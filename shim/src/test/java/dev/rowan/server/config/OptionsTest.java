@@ -85,7 +85,7 @@ class OptionsTest {
         "99999999999999999999",
         "1h --auto-compaction-mode=revision"
       })
-  void invalidRetentionIsRefused(String value) {
+  void invalidRetentionIsRejected(String value) {
     assertThatThrownBy(() -> serve("--auto-compaction-retention=" + value))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("is not a number of hours or a duration");
@@ -262,7 +262,7 @@ class OptionsTest {
             + " InitialCorruptCheck=true",
         "CompactHashCheck=7 | : CompactHashCheck: \"7\" is not true or false"
       })
-  void otherFeatureGatesAreRefusedByName(String gates, String message) {
+  void otherFeatureGatesAreRejectedByName(String gates, String message) {
     assertThatThrownBy(() -> serve("--feature-gates=" + gates))
         .isInstanceOf(UsageException.class)
         .hasMessage("--feature-gates" + message);

@@ -17,14 +17,14 @@ class DowngradeVersionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"3.5", "3.7", "3.7.0", "3.8", "4.6", "0.0", "3.999999999999999999"})
-  void anotherVersionIsRefused(String version) {
+  void anotherVersionIsRejected(String version) {
     assertThatThrownBy(() -> DowngradeVersion.target(version))
         .isEqualTo(EtcdError.DOWNGRADE_TARGET.exception());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "3", "v3.6", "3.6.", "3.x", "3.6.1.1", "3.6-rc", ".", " 3.6"})
-  void whatIsNoVersionIsRefused(String version) {
+  void whatIsNoVersionIsRejected(String version) {
     assertThatThrownBy(() -> DowngradeVersion.target(version))
         .isEqualTo(EtcdError.DOWNGRADE_FORMAT.exception());
   }

@@ -60,7 +60,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void answerForWhichThereIsNoMemoryIsRefusedBeforeAllOfItIsRead() {
+  void answerForWhichThereIsNoMemoryIsRejectedBeforeAllOfItIsRead() {
     try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet, 1_000)) {
       assertThatThrownBy(() -> rows.read(ids))
           .isInstanceOf(StatusRuntimeException.class)

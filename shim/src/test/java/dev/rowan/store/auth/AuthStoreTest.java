@@ -95,7 +95,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void namesThatNoDatabaseCouldIndexAreRefused() {
+  void namesThatNoDatabaseCouldIndexAreRejected() {
     String longest = "\u00e9".repeat(AuthAdmin.NAME_BYTES_MAX / 2);
     addUser(longest);
     addRole(longest);

@@ -40,7 +40,7 @@ class PeerUrlsTest {
         "http:host:2380",
         "ftp://host:2380"
       })
-  void urlsThatEtcdRefuses(String url) {
+  void urlsThatEtcdRejects(String url) {
     assertThat(PeerUrls.valid(List.of("http://host:1", url))).isFalse();
   }
 

@@ -86,7 +86,7 @@ final class BacklogTest {
     public void onNext(R response) {}
 
     @Override
-    public void onError(Throwable refusal) {}
+    public void onError(Throwable rejection) {}
 
     @Override
     public void onCompleted() {}

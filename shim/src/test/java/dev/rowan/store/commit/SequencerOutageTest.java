@@ -80,7 +80,7 @@ final class SequencerOutageTest {
       long began = System.nanoTime();
       await()
           .until(() -> {
-            sequencer.refuseLate(System.nanoTime());
+            sequencer.rejectLate(System.nanoTime());
             return waiting.isDone() && System.nanoTime() - began > TTL_AND_MORE.toNanos();
           });
 
@@ -108,7 +108,7 @@ final class SequencerOutageTest {
       CompletableFuture<?> waiting = sequencer.submit(put());
       await()
           .until(() -> {
-            sequencer.refuseLate(System.nanoTime());
+            sequencer.rejectLate(System.nanoTime());
             return waiting.isDone();
           });
       failures.set(0);
@@ -132,7 +132,7 @@ final class SequencerOutageTest {
           .cause()
           .isInstanceOfSatisfying(
               EtcdException.class,
-              refusal -> assertThat(refusal.error()).isEqualTo(EtcdError.TIMED_OUT));
+              rejection -> assertThat(rejection.error()).isEqualTo(EtcdError.TIMED_OUT));
 
       put(sequencer);
     }

@@ -144,7 +144,7 @@ public final class SmallStore implements AutoCloseable {
     return ids.stream().mapToLong(Long::longValue).toArray();
   }
 
-  /** Carries out a command; a refusal is thrown. */
+  /** Carries out a command; a rejection is thrown. */
   public <R> R run(Command<R> command) {
     return await(sequencer.submit(command));
   }
@@ -153,8 +153,8 @@ public final class SmallStore implements AutoCloseable {
     try {
       return answer.get(CALL_MAX.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof RuntimeException refusal) {
-        throw refusal;
+      if (e.getCause() instanceof RuntimeException rejection) {
+        throw rejection;
       }
       throw new AssertionError(e);
     } catch (InterruptedException | TimeoutException e) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** CFG-3, with a manual clock. */
 class AutoCompactionTest {
   private final List<Long> compacted = new ArrayList<>();
-  private @Nullable EtcdError refusal;
+  private @Nullable EtcdError rejection;
   private @Nullable StreamObserver<CompactionResponse> unanswered;
   private boolean answers = true;
   private boolean leads = true;
@@ -75,10 +75,10 @@ class AutoCompactionTest {
   @Test
   void whatFailedIsTriedAgainAfterOneStepAtWhatIsAPeriodOldThen() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
-    refusal = EtcdError.TIMED_OUT;
+    rejection = EtcdError.TIMED_OUT;
 
     assertThat(steps(auto, 12)).containsExactly(1L, 1L, 2L);
-    refusal = null;
+    rejection = null;
     assertThat(steps(auto, 1)).containsExactly(3L);
     assertThat(steps(auto, 9)).isEmpty();
     assertThat(steps(auto, 1)).containsExactly(13L);
@@ -88,7 +88,7 @@ class AutoCompactionTest {
   @Test
   void whatIsCompactedAlreadyIsDone() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
-    refusal = EtcdError.COMPACTED;
+    rejection = EtcdError.COMPACTED;
 
     assertThat(steps(auto, 19)).containsExactly(1L);
     assertThat(steps(auto, 1)).containsExactly(10L);
@@ -127,9 +127,9 @@ class AutoCompactionTest {
     assertThat(stepAt(auto, 100)).isEmpty();
     assertThat(stepAt(auto, 110)).containsExactly(10L);
     assertThat(stepAt(auto, 110)).isEmpty();
-    refusal = EtcdError.TIMED_OUT;
+    rejection = EtcdError.TIMED_OUT;
     assertThat(stepAt(auto, 111)).containsExactly(11L);
-    refusal = EtcdError.COMPACTED;
+    rejection = EtcdError.COMPACTED;
     assertThat(stepAt(auto, 111)).containsExactly(11L);
     assertThat(stepAt(auto, 111)).isEmpty();
   }
@@ -152,8 +152,8 @@ class AutoCompactionTest {
     compacted.add(command.request().getRevision());
     if (!answers) {
       unanswered = reply;
-    } else if (refusal != null) {
-      reply.onError(refusal.exception());
+    } else if (rejection != null) {
+      reply.onError(rejection.exception());
     } else {
       reply.onNext(CompactionResponse.getDefaultInstance());
       reply.onCompleted();

@@ -91,7 +91,7 @@ class HistoryExpiryTest {
   }
 
   private static HistoryConfig config(Duration retention, long quotaBytes) {
-    return new HistoryConfig(retention, quotaBytes, new KeptKeys(List.of()));
+    return new HistoryConfig(retention, quotaBytes, new HistoryExclusions(List.of()));
   }
 
   private static History history(SmallStore store) {
@@ -128,10 +128,10 @@ class HistoryExpiryTest {
       await().until(() -> history(store).state().bytes() <= quota);
       History.State left = history(store).state();
       assertThat(left.bytes()).isPositive();
-      PastStore past =
-          new PastStore(
+      HistoryStore past =
+          new HistoryStore(
               store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
-      assertThat(PastModel.read(past, left.completeFrom(), 10))
+      assertThat(HistoryModel.read(past, left.completeFrom(), 10))
           .containsExactly("a=value " + (left.completeFrom() - 2));
     }
   }

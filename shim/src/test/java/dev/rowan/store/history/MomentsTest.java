@@ -1,9 +1,9 @@
 package dev.rowan.store.history;
 
-import static dev.rowan.store.history.PastStoreTest.ALL;
-import static dev.rowan.store.history.PastStoreTest.bytes;
-import static dev.rowan.store.history.PastStoreTest.everything;
-import static dev.rowan.store.history.PastStoreTest.past;
+import static dev.rowan.store.history.HistoryStoreTest.ALL;
+import static dev.rowan.store.history.HistoryStoreTest.bytes;
+import static dev.rowan.store.history.HistoryStoreTest.everything;
+import static dev.rowan.store.history.HistoryStoreTest.past;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +31,7 @@ class MomentsTest {
     try (SmallStore store = SmallStore.keeping(folder)) {
       long begun = System.currentTimeMillis();
       store.put("a", "1");
-      PastStore past = past(store, ALL);
+      HistoryStore past = past(store, ALL);
       Moment now = Moment.newBuilder().setTimeMs(System.currentTimeMillis()).build();
       Moment early = Moment.newBuilder().setTimeMs(begun - 10_000).build();
 
@@ -57,7 +57,7 @@ class MomentsTest {
       log.append(batches.next(batches.put("a", "3")));
     }
     try (SmallStore store = SmallStore.keeping(folder)) {
-      PastStore past = past(store, ALL);
+      HistoryStore past = past(store, ALL);
 
       assertThat(changedSince(past, second)).containsExactly(4L, 3L);
       assertThat(changedSince(past, second.plusMillis(999))).containsExactly(4L, 3L);
@@ -80,7 +80,7 @@ class MomentsTest {
     }
   }
 
-  private static List<Long> changedSince(PastStore past, Instant time) throws Exception {
+  private static List<Long> changedSince(HistoryStore past, Instant time) throws Exception {
     Moment since = Moment.newBuilder().setTimeMs(time.toEpochMilli()).build();
     var request = HistoryChangesRequest.newBuilder().setKey(bytes("a")).setSince(since).build();
     return past.changes(request).getRowsList().stream()
@@ -90,7 +90,7 @@ class MomentsTest {
 
   /** After a boot with a clock that was ahead. All later changes have got such times too. */
   @Test
-  void aTimeIsRefusedIfTheNextOneIsInTheFuture() throws Exception {
+  void aTimeIsRejectedIfTheNextOneIsInTheFuture() throws Exception {
     Instant now = Instant.now();
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       log.keepHistory(List.of());
@@ -99,7 +99,7 @@ class MomentsTest {
       log.append(batches.at(now.plus(Duration.ofDays(365)), batches.put("a", "2")));
     }
     try (SmallStore store = SmallStore.keeping(folder)) {
-      PastStore past = past(store, ALL);
+      HistoryStore past = past(store, ALL);
       Moment recent = Moment.newBuilder().setTimeMs(now.minusSeconds(1).toEpochMilli()).build();
 
       assertThatThrownBy(() -> past.range(everything().setAt(recent).build()))
@@ -110,7 +110,7 @@ class MomentsTest {
   }
 
   @Test
-  void aTimeBeforeTheHistoryIsRefused() throws Exception {
+  void aTimeBeforeTheHistoryIsRejected() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -118,7 +118,7 @@ class MomentsTest {
       store.compact(4);
       store.prune(10);
       var _ = store.expire(4, 10);
-      PastStore past = past(store, ALL);
+      HistoryStore past = past(store, ALL);
 
       assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
           .hasMessageContaining("1970-01-01T00:00:01Z is before the history")
@@ -127,12 +127,12 @@ class MomentsTest {
   }
 
   @Test
-  void aTimeIsRefusedIfTheStoreIsOlderThanItsHistory() throws Exception {
+  void aTimeIsRejectedIfTheStoreIsOlderThanItsHistory() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
     }
     try (SmallStore store = SmallStore.keeping(folder)) {
-      PastStore past = past(store, ALL);
+      HistoryStore past = past(store, ALL);
 
       assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
           .hasMessageContaining("doesn't know which revision it had at 1970-01-01T00:00:01Z")

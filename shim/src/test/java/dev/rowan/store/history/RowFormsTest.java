@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RowFormsTest {
   @TempDir Path folder;
 
-  private static PastStore past(SmallStore store) {
-    return new PastStore(
+  private static HistoryStore past(SmallStore store) {
+    return new HistoryStore(
         store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
   }
 
@@ -32,7 +32,7 @@ class RowFormsTest {
       for (int i = 0; i < 9; i++) {
         store.put("k" + i, large);
       }
-      PastStore past = past(store);
+      HistoryStore past = past(store);
 
       HistoryRangeResponse.Builder few = past.range(everything().setLimit(3).build());
       HistoryRangeResponse.Builder texts = past.range(everything().setForm(ValueForm.TEXT).build());
@@ -58,7 +58,7 @@ class RowFormsTest {
       for (int i = 0; i < 5; i++) {
         store.put("c" + i + "k".repeat(1 << 20), "");
       }
-      PastStore past = past(store);
+      HistoryStore past = past(store);
       HistoryRangeRequest.Builder request = everything().setForm(ValueForm.TEXT);
 
       int rows = 0;

@@ -33,7 +33,7 @@ class SearchTest {
 
   @TempDir static Path folder;
   private static SmallStore store;
-  private static PastRows pastRows;
+  private static HistoryRows pastRows;
 
   @BeforeAll
   static void moveReplacedRows() throws Exception {
@@ -51,7 +51,7 @@ class SearchTest {
     while (store.garbage(1).ids().length > 0) {
       store.prune(RevisionLog.PRUNE_ROWS_MAX);
     }
-    pastRows = new PastRows(store.log, store.state.values());
+    pastRows = new HistoryRows(store.log, store.state.values());
   }
 
   /** The database finds a longer name too, which the filter leaves out. */
@@ -80,7 +80,7 @@ class SearchTest {
 
     for (long before = Long.MAX_VALUE; before > 0; ) {
       ChangeReader.Query query = new ChangeReader.Query(SHOP, 0, before, false);
-      PastPage page = reader.read(store.view(), query, rowsMax, Duration.ofSeconds(seconds));
+      HistoryPage page = reader.read(store.view(), query, rowsMax, Duration.ofSeconds(seconds));
       page.rows().forEach(row -> found.add(row.id()));
       before = page.last() == null ? 0 : page.last().id();
     }
@@ -98,7 +98,7 @@ class SearchTest {
             .setBeforeRevision(rows.get(2).revision())
             .build();
 
-    assertThat(PastStoreTest.past(store, PastStoreTest.ALL).changes(request).getRowsList())
+    assertThat(HistoryStoreTest.past(store, HistoryStoreTest.ALL).changes(request).getRowsList())
         .extracting(row -> row.getKv().getKey())
         .containsExactly(rows.get(1).key(), rows.get(0).key());
   }
@@ -111,7 +111,7 @@ class SearchTest {
     List<Long> found = new ArrayList<>();
 
     for (KeysWanted left = SHOP; left != null; ) {
-      PastPage page =
+      HistoryPage page =
           reader.read(store.view(), created, left, rowsMax, Duration.ofSeconds(seconds));
       page.rows().forEach(row -> found.add(row.id()));
       left = page.last() == null ? null : left.startingAt(page.last().nextKey());

@@ -95,7 +95,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void deletionOfAKeyThatIsNotLiveIsRefused() {
+  void deletionOfAKeyThatIsNotLiveIsRejected() {
     assertThatThrownBy(() -> delete("a", 2)).isInstanceOf(IllegalArgumentException.class);
     put("a", 2);
     delete("a", 3);
@@ -109,7 +109,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void publicationBelowTheNewestChangeIsRefused() {
+  void publicationBelowTheNewestChangeIsRejected() {
     put("a", 3);
     assertThatThrownBy(() -> publish(2)).isInstanceOf(IllegalArgumentException.class);
   }

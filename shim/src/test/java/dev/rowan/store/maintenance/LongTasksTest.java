@@ -62,7 +62,7 @@ class LongTasksTest {
   }
 
   @Test
-  void tooManyAreRefused() {
+  void tooManyAreRejected() {
     for (int i = 0; i < WAITING_MAX; i++) {
       tasks.execute(() -> done.add(0));
     }
@@ -74,21 +74,21 @@ class LongTasksTest {
   }
 
   @Test
-  void readersThatRefuseAreAskedAgainByTheNextTask() {
+  void readersThatRejectAreAskedAgainByTheNextTask() {
     List<Runnable> accepted = new ArrayList<>();
-    boolean[] refuse = {true};
-    LongTasks refused =
+    boolean[] reject = {true};
+    LongTasks rejected =
         new LongTasks(task -> {
-          if (refuse[0]) {
+          if (reject[0]) {
             throw new RejectedExecutionException();
           }
           accepted.add(task);
         });
 
-    assertThatThrownBy(() -> refused.execute(() -> done.add(0)))
+    assertThatThrownBy(() -> rejected.execute(() -> done.add(0)))
         .isInstanceOf(RejectedExecutionException.class);
-    refuse[0] = false;
-    refused.execute(() -> done.add(1));
+    reject[0] = false;
+    rejected.execute(() -> done.add(1));
     accepted.forEach(Runnable::run);
 
     assertThat(done).containsExactly(1);

@@ -55,7 +55,7 @@ class QuotaTest {
   }
 
   @Test
-  void requestsAreRefusedThatReachTheQuota() {
+  void requestsAreRejectedThatReachTheQuota() {
     Quota quota = quota(ROOM);
 
     assertThat(quota.allows(put(ROOM - 1).build())).isTrue();
@@ -98,12 +98,12 @@ class QuotaTest {
   }
 
   @Test
-  void whoeverIsRefusedFindsTheAlarmRaised() {
+  void whoeverIsRejectedFindsTheAlarmRaised() {
     Quota quota = quota(0);
     for (int i = 0; i < 2; i++) {
       TestCall<Object> call = new TestCall<>();
 
-      quota.refuse(call);
+      quota.reject(call);
 
       assertThatThrownBy(() -> SmallStore.await(call.answer))
           .isEqualTo(EtcdError.NO_SPACE.exception());

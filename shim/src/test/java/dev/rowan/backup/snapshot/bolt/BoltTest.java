@@ -160,7 +160,7 @@ class BoltTest {
   }
 
   @Test
-  void cutOffFilesAreRefused() throws IOException {
+  void cutOffFilesAreRejected() throws IOException {
     write(Map.of("key", numbers(1000, 100)));
     byte[] whole = Files.readAllBytes(file());
 
@@ -191,12 +191,12 @@ class BoltTest {
 
   /** Whichever byte is wrong, the reader returns entries or throws this one exception. */
   @Test
-  void damageIsRefusedOrHarmlessNeverAFailure() throws IOException {
+  void damageIsRejectedOrHarmlessNeverAFailure() throws IOException {
     write(Map.of("key", numbers(3000, 10), "lease", numbers(3, 5000)));
     byte[] whole = Files.readAllBytes(file());
     long seed = System.nanoTime();
     Random random = new Random(seed);
-    int refused = 0;
+    int rejected = 0;
     for (int i = 0; i < 2000; i++) {
       byte[] bytes = whole.clone();
       int page = 2 + random.nextInt(bytes.length / Page.BYTES - 2);
@@ -207,12 +207,12 @@ class BoltTest {
         read("key");
         read("lease");
       } catch (DamagedException e) {
-        refused++;
+        rejected++;
       } catch (RuntimeException e) {
         throw new AssertionError("seed " + seed + ", page " + page + ", byte " + within, e);
       }
     }
 
-    assertThat(refused).as("seed %s", seed).isGreaterThan(200);
+    assertThat(rejected).as("seed %s", seed).isGreaterThan(200);
   }
 }

@@ -1,0 +1,17 @@
+package dev.rowan.it.sequences;
+
+import dev.rowan.it.Etcd;
+import dev.rowan.it.Server;
+
+/** Checks the suite itself: two etcds must give equal answers. */
+final class EtcdSequenceIT extends SequenceContract {
+  @Override
+  protected Server startSubject() {
+    return Etcd.start();
+  }
+
+  @Override
+  protected int usualSequences() {
+    return 5;
+  }
+}

@@ -1,0 +1,5 @@
+/** Random sequences from a seed, run in lockstep against two servers. */
+@NullMarked
+package dev.rowan.it.sequences;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,149 @@
+package dev.rowan.cli.inspect;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.ValueForm;
+import dev.rowan.store.history.HistoryRejection;
+import io.grpc.Status;
+import java.util.function.Consumer;
+
+/** Asks for everything that an inspection wants, page by page. */
+record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) {
+  /** Stands for all changes that are known. */
+  private static final Moment EVER = Moment.getDefaultInstance();
+
+  /**
+   * Returns these pages; those of all known changes if the history begins after the moment since
+   * which changes are asked for. Manifests are rejected then.
+   *
+   * @param notes receives since when the history is complete
+   */
+  HistoryPages known(Consumer<String> notes) throws CommandException {
+    return switch (asked.question()) {
+      case Inspection.Question.History(Moment since, Moment until) ->
+          isKnown(since, notes) ? this : with(new Inspection.Question.History(EVER, until));
+      case Inspection.Question.Deleted(Moment since, Moment until) ->
+          isKnown(since, notes) ? this : with(new Inspection.Question.Deleted(EVER, until));
+      case Inspection.Question.State _ -> this;
+    };
+  }
+
+  private boolean isKnown(Moment since, Consumer<String> notes) throws CommandException {
+    // Manifests of older deletions would bring back what nobody asked for.
+    if (since.equals(EVER) || asked.output() == Inspection.Output.MANIFEST) {
+      return true;
+    }
+    HistoryChangesRequest.Builder one = request(ValueForm.NONE).setSince(since).setLimit(1);
+    try {
+      var _ = source.changes(one.setShowSecrets(false).build());
+      return true;
+    } catch (CommandException e) {
+      Status status = Status.fromThrowable(e);
+      boolean own = String.valueOf(status.getDescription()).startsWith(HistoryRejection.OWN);
+      if (!own || status.getCode() != Status.Code.OUT_OF_RANGE) {
+        throw e;
+      }
+      notes.accept(e.getMessage() + ". These are all changes that are known");
+      return false;
+    }
+  }
+
+  private HistoryPages with(Inspection.Question question) {
+    Inspection other =
+        new Inspection(
+            asked.store(),
+            question,
+            asked.keys(),
+            asked.namespace(),
+            asked.output(),
+            asked.showSecrets());
+    return new HistoryPages(source, other, keys);
+  }
+
+  /** Passes on all rows: changes newest first, or keys in their order. */
+  void forEach(ValueForm form, Consumer<HistoryRow> visitor) throws CommandException {
+    switch (asked.question()) {
+      case Inspection.Question.History(Moment since, Moment until) ->
+          changes(request(form).setSince(since).setUntil(until), visitor);
+      case Inspection.Question.Deleted(Moment since, Moment until) ->
+          changes(request(form).setSince(since).setUntil(until).setDeletionsOnly(true), visitor);
+      case Inspection.Question.State(Moment at) -> state(at, form, visitor);
+    }
+  }
+
+  private KeyFilter filter() {
+    return KeyFilter.newBuilder().setNamespace(asked.namespace()).build();
+  }
+
+  private HistoryChangesRequest.Builder request(ValueForm form) {
+    return HistoryChangesRequest.newBuilder()
+        .setKey(keys.key())
+        .setRangeEnd(keys.rangeEnd())
+        .setFilter(filter())
+        .setForm(form)
+        .setShowSecrets(asked.showSecrets());
+  }
+
+  private void changes(HistoryChangesRequest.Builder request, Consumer<HistoryRow> visitor)
+      throws CommandException {
+    HistoryChangesResponse page;
+    do {
+      page = source.changes(request.build());
+      page.getRowsList().forEach(visitor);
+      request.setBeforeRevision(page.getBeforeRevision()).setBeforeKey(page.getBeforeKey());
+    } while (page.getMore());
+  }
+
+  private void state(Moment at, ValueForm form, Consumer<HistoryRow> visitor)
+      throws CommandException {
+    HistoryRangeRequest.Builder request =
+        HistoryRangeRequest.newBuilder()
+            .setKey(keys.key())
+            .setRangeEnd(keys.rangeEnd())
+            .setFilter(filter())
+            .setAt(at)
+            .setForm(form)
+            .setShowSecrets(asked.showSecrets());
+    HistoryRangeResponse page;
+    do {
+      page = source.range(request.build());
+      page.getRowsList().forEach(visitor);
+      // The following pages are of the same revision, whatever is written meanwhile.
+      Moment first = Moment.newBuilder().setRevision(page.getAt().getRevision()).build();
+      request.setAt(first).setKey(page.getNextKey());
+    } while (page.getMore());
+  }
+
+  /** Passes on a file of manifests in parts. */
+  void manifests(Consumer<String> yaml) throws CommandException {
+    HistoryManifestsRequest.Builder request =
+        HistoryManifestsRequest.newBuilder()
+            .setKey(keys.key())
+            .setRangeEnd(keys.rangeEnd())
+            .setFilter(filter())
+            .setShowSecrets(asked.showSecrets());
+    switch (asked.question()) {
+      case Inspection.Question.State(Moment at) -> request.setAt(at);
+      case Inspection.Question.Deleted(Moment since, Moment until) ->
+          request.setDeletedSince(since).setAt(until);
+      case Inspection.Question.History _ ->
+          throw new IllegalArgumentException("changes are no manifests");
+    }
+    source.manifests(request.build(), yaml);
+  }
+
+  /** The row's key as text. Bytes that aren't text are escaped. */
+  static String name(HistoryRow row) {
+    ByteString key = row.getKv().getKey();
+    return key.isValidUtf8() ? key.toStringUtf8() : TextFormat.escapeBytes(key);
+  }
+}

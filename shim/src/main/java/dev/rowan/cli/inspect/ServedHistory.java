@@ -1,0 +1,100 @@
+package dev.rowan.cli.inspect;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** A running server. */
+final class ServedHistory implements HistorySource {
+  /** Time for one page, or for all manifests. */
+  private static final int CALL_SECONDS = 60;
+
+  private static final int MANIFESTS_SECONDS = 600;
+
+  private final LiveEtcd server;
+
+  private ServedHistory(LiveEtcd server) {
+    this.server = server;
+  }
+
+  /** Connects to the first server that answers. */
+  static HistorySource open(List<LiveSource> servers) throws CommandException {
+    CommandException failure = new CommandException("no server is named");
+    for (LiveSource server : servers) {
+      try {
+        LiveEtcd connected = LiveEtcd.connect(server);
+        if (servers.size() == 1 || connected.answers()) {
+          return new ServedHistory(connected);
+        }
+        connected.close();
+        failure = new CommandException(server + " doesn't answer");
+      } catch (CommandException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  @Override
+  public HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException {
+    return call(channel ->
+        HistoryGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+            .range(request));
+  }
+
+  @Override
+  public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
+    return call(channel ->
+        HistoryGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+            .changes(request));
+  }
+
+  @Override
+  public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
+      throws CommandException {
+    var _ =
+        call(channel -> {
+          HistoryGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(MANIFESTS_SECONDS, TimeUnit.SECONDS)
+              .manifests(request)
+              .forEachRemaining(part -> yaml.accept(part.getYaml()));
+          return true;
+        });
+  }
+
+  private <R> R call(Function<Channel, R> call) throws CommandException {
+    try {
+      return server.call(call);
+    } catch (StatusRuntimeException e) {
+      throw explained(e);
+    }
+  }
+
+  private CommandException explained(StatusRuntimeException e) {
+    if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+      return new CommandException(
+          server + " has no History service: it is an etcd, or an older Rowan", e);
+    }
+    return StoredHistory.isRejection(e) ? StoredHistory.explained(e) : server.failed("reading", e);
+  }
+
+  @Override
+  public void close() {
+    server.close();
+  }
+}

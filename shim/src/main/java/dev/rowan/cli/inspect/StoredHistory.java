@@ -1,0 +1,93 @@
+package dev.rowan.cli.inspect;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.store.history.HistoryRejection;
+import dev.rowan.store.history.HistoryStore;
+import io.grpc.StatusRuntimeException;
+import java.util.Iterator;
+import java.util.function.Consumer;
+
+/** A database, read without a server by the same code. */
+final class StoredHistory implements HistorySource {
+  private static final String SEPARATOR = "---\n";
+
+  private final RevisionLog log;
+  private final HistoryStore past;
+
+  private StoredHistory(RevisionLog log, HistoryStore past) {
+    this.log = log;
+    this.past = past;
+  }
+
+  static HistorySource open(Endpoint endpoint) throws CommandException {
+    try {
+      RevisionLog log = endpoint.openPast();
+      try {
+        return new StoredHistory(log, HistoryStore.of(log));
+      } catch (LogException e) {
+        log.close();
+        throw e;
+      }
+    } catch (LogException e) {
+      throw new CommandException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private interface Read<R> {
+    R read() throws LogException;
+  }
+
+  private static <R> R read(Read<R> read) throws CommandException {
+    try {
+      return read.read();
+    } catch (LogException e) {
+      throw new CommandException(String.valueOf(e.getMessage()), e);
+    } catch (StatusRuntimeException e) {
+      throw explained(e);
+    }
+  }
+
+  /** Whether the request itself was rejected, by a text that says why. */
+  static boolean isRejection(StatusRuntimeException e) {
+    return String.valueOf(e.getStatus().getDescription()).startsWith(HistoryRejection.OWN);
+  }
+
+  static CommandException explained(StatusRuntimeException e) {
+    return new CommandException(HistoryRejection.textOf(e), e);
+  }
+
+  @Override
+  public HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException {
+    return read(() -> past.range(request).build());
+  }
+
+  @Override
+  public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
+    return read(() -> past.changes(request).build());
+  }
+
+  @Override
+  public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
+      throws CommandException {
+    Iterator<String> documents = read(() -> past.manifests(request).iterator());
+    while (documents.hasNext()) {
+      yaml.accept(documents.next());
+      if (documents.hasNext()) {
+        yaml.accept(SEPARATOR);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    log.close();
+  }
+}

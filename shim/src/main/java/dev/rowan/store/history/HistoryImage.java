@@ -1,0 +1,184 @@
+package dev.rowan.store.history;
+
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.alarm.AlarmRows;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.lease.LeaseRows;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A whole store as it was at a moment, as if it had been compacted there. Users, roles and leases
+ * are today's. A key whose lease has ended since gets it back for a minute, as after the restore of
+ * a snapshot: a holder that still lives renews it, and otherwise the key goes. Alarms are left out.
+ *
+ * <p>Used by one thread, which blocks on the database.
+ */
+public final class HistoryImage {
+  /** Rows that are read at a time, with their values. */
+  private static final int TOGETHER = 64;
+
+  /** The time to live of leases that have ended since, whose own isn't known any more. */
+  private static final long LEASE_SECONDS = 60;
+
+  private final RevisionLog log;
+  private final HistoryRows rows;
+  private final KeyIndexView view;
+
+  private HistoryImage(RevisionLog log, HistoryRows rows, KeyIndexView view) {
+    this.log = log;
+    this.rows = rows;
+    this.view = view;
+  }
+
+  /**
+   * Finds the keys of a store that no server of a file uses.
+   *
+   * @throws io.grpc.StatusRuntimeException if the moment is before the history's beginning
+   */
+  public static HistoryImage of(RevisionLog log, Moment at) throws LogException {
+    HistoryStore past = HistoryStore.of(log);
+    KeyIndex index = new KeyIndex();
+    long revision = past.revision(at);
+    HistoryStore.PageVisitor loading =
+        (page, _) -> {
+          page.forEach(found -> load(found, index));
+          return page.size();
+        };
+    KeysWanted left = KeysWanted.all(KeyRange.all());
+    while (left != null) {
+      left = past.page(left, revision, loading);
+    }
+    index.publish(revision, revision, log.head().position());
+    return new HistoryImage(log, past.rows(), index.view());
+  }
+
+  private static void load(HistoryPage.Found found, KeyIndex index) {
+    BareRow row = found.content();
+    if (row != null && index.get(row.key().toByteArray()) == null) {
+      index.load(
+          row.key().toByteArray(), row.id(), row.createRevision(), row.version(), row.leaseId());
+    }
+  }
+
+  /** The keys, each with its one row. */
+  public KeyIndexView view() {
+    return view;
+  }
+
+  /** Passes the store on as {@link RevisionLog#scan} does. */
+  public void scan(RevisionLog.ScanVisitor visitor) throws LogException {
+    Set<Long> leases = leases();
+    log.scan(0, new Settings(visitor, leases));
+    for (long lease : leases) {
+      visitor.meta(
+          new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS)));
+    }
+    long[] ids = ids();
+    boolean pruned = false;
+    for (int from = 0; from < ids.length; from += TOGETHER) {
+      long[] part = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + TOGETHER));
+      for (@Nullable LogRow row : rows.wholeOrGone(part)) {
+        if (row == null) {
+          pruned = true;
+        } else {
+          visitor.row(row);
+        }
+      }
+    }
+    if (pruned) {
+      requireComplete();
+    }
+  }
+
+  /**
+   * Checks that the rows which a server has deleted meanwhile belong to keys that the history
+   * doesn't keep. The image lacks these, as it does at older revisions.
+   */
+  private void requireComplete() throws LogException {
+    History history = log.history();
+    if (history == null) {
+      throw HistoryRejection.outOfRange("the store was compacted meanwhile: try again");
+    }
+    if (history.state().completeFrom() > view.revision()) {
+      throw HistoryRejection.outOfRange(
+          "the history of this moment expired meanwhile: choose a later one");
+    }
+  }
+
+  private Set<Long> leases() {
+    Set<Long> leases = new HashSet<>();
+    view.forEachLive(
+        KeyRange.all().from(),
+        null,
+        (entry, id) -> {
+          if (entry.leaseId() != 0) {
+            leases.add(entry.leaseId());
+          }
+          return true;
+        });
+    return leases;
+  }
+
+  private long[] ids() {
+    long[] ids = new long[Math.toIntExact(view.count(KeyRange.all().from(), null))];
+    int[] next = {0};
+    view.forEachLive(
+        KeyRange.all().from(),
+        null,
+        (entry, id) -> {
+          ids[next[0]++] = id;
+          return true;
+        });
+    Arrays.sort(ids);
+    return ids;
+  }
+
+  /** Passes on the head and the meta rows of today, as far as they belong to the image. */
+  private final class Settings implements RevisionLog.ScanVisitor {
+    private final RevisionLog.ScanVisitor visitor;
+
+    /** Those that keys need. The ones that still live are passed on and removed. */
+    private final Set<Long> leases;
+
+    Settings(RevisionLog.ScanVisitor visitor, Set<Long> leases) {
+      this.visitor = visitor;
+      this.leases = leases;
+    }
+
+    @Override
+    public boolean head(Head head) {
+      return visitor.head(
+          new Head(
+              head.position(), view.revision(), view.revision(), head.token(), head.clusterId()));
+    }
+
+    @Override
+    public void meta(MetaRow row) {
+      boolean lease = row.bucket().equals(LeaseRows.BUCKET);
+      boolean wanted =
+          lease
+              ? leases.remove(LeaseRows.leaseId(row.id()))
+              : !row.bucket().equals(AlarmRows.BUCKET);
+      if (wanted) {
+        visitor.meta(row);
+      }
+    }
+
+    @Override
+    public void row(LogRow row) {
+      throw new IllegalStateException("no row has the id 0");
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.Manifests;
+import dev.rowan.base.kubernetes.RelatedNames;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the Kubernetes objects of a request for manifests, page by page. Their values stay in
+ * memory until the manifests are written, because these have an order of their own. Used by one
+ * thread at a time, which blocks on the database.
+ *
+ * <p>An object keeps its owners only if they exist. So later pages look for living objects with the
+ * names of these, wherever the caller may read. If only missing objects are wanted, those whose
+ * controller exists are left out, since it makes them again.
+ *
+ * <p>A namespace may have thousands of pods. So the values of objects with a controller don't stay
+ * in memory. The last pages read those again that no controller makes.
+ */
+public final class HistoryManifests {
+
+  /** Bytes of the objects in one file. */
+  private static final long BYTES_MAX = 64L << 20;
+
+  /** Bytes of an object without its value, about. */
+  private static final long DEPENDENT_BYTES = 1 << 10;
+
+  /** Bytes of heap that a name in a set takes, without its characters. */
+  private static final long NAME_BYTES = 80;
+
+  /** Reads the newest revision, whichever it is at that page. */
+  private static final long NOW = Long.MAX_VALUE;
+
+  private final HistoryStore store;
+  private final KeysWanted wanted;
+  private final HistoryManifestsRequest request;
+  private final Predicate<ByteString> readable;
+  private final Semaphore memory;
+  private final Manifests manifests;
+
+  /** Whether only objects are wanted that don't exist now. */
+  private final boolean missingOnly;
+
+  private final Set<ByteString> seen = new HashSet<>();
+
+  /** Names of objects that may exist and belong to the collected ones. */
+  private final Set<String> related = new HashSet<>();
+
+  private final List<Dependent> dependents = new ArrayList<>();
+
+  private @Nullable Step next = this::first;
+  private int takenKib;
+
+  /** Bytes of {@link #dependents} and {@link #related}. */
+  private long notedBytes;
+
+  /** An object that its controller may make again, without its value. */
+  private record Dependent(HistoryPage.Found row, KubernetesObject object) {}
+
+  /** Reads a page. Returns what to do next; null at the end. */
+  private interface Step {
+    @Nullable Step run() throws LogException;
+  }
+
+  /**
+   * Prepares the collection.
+   *
+   * @param readable whether the caller may read a key outside of the request's range
+   * @param memory of all collections together, in KiB
+   */
+  HistoryManifests(
+      HistoryStore store,
+      HistoryManifestsRequest request,
+      Predicate<ByteString> readable,
+      Semaphore memory) {
+    this.store = store;
+    this.request = request;
+    this.wanted = HistoryStore.wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
+    this.readable = readable;
+    this.memory = memory;
+    this.manifests = new Manifests(request.getShowSecrets());
+    this.missingOnly = request.getMissingOnly() || request.hasDeletedSince();
+  }
+
+  /** Reads a page of objects. Returns whether there are more. */
+  public boolean readPage() throws LogException {
+    Step step = next;
+    next = step == null ? null : step.run();
+    return next != null;
+  }
+
+  /** The documents, in the order to apply them, once all pages are read. */
+  public Stream<String> documents() {
+    return manifests.documents();
+  }
+
+  /** The same documents as one file. */
+  public ManifestFile file() {
+    return new ManifestFile(documents().iterator(), store.decoding(), this::takeMemory);
+  }
+
+  /** Gives the memory back. The documents must not be read any more. */
+  public void close() {
+    memory.release(takenKib);
+    takenKib = 0;
+  }
+
+  private Step first() throws LogException {
+    long revision = store.revision(request.getAt());
+    return request.hasDeletedSince()
+        ? deletions(store.since(request.getDeletedSince()), RowId.last(revision) + 1)
+        : state(wanted, revision);
+  }
+
+  private Step deletions(long since, long beforeId) {
+    return () -> {
+      long before = store.deletions(wanted, since, beforeId, this::add);
+      return before > 0 ? deletions(since, before) : owners();
+    };
+  }
+
+  private Step state(KeysWanted keys, long revision) {
+    return () -> {
+      KeysWanted left = store.page(keys, revision, this::add);
+      return left == null ? owners() : state(left, revision);
+    };
+  }
+
+  private @Nullable Step owners() {
+    return related.isEmpty()
+        ? orphans()
+        : owners(new KeysWanted(KeyRange.all(), this::mayBeRelated, ByteString.EMPTY));
+  }
+
+  private Step owners(KeysWanted keys) {
+    Consumer<KubernetesObject> target = missingOnly ? manifests::addExisting : manifests::addOwner;
+    return () -> {
+      KeysWanted left = store.page(keys, NOW, (page, _) -> readObjects(page, target));
+      return left == null ? orphans() : owners(left);
+    };
+  }
+
+  /** Reads the objects again whose controllers neither exist nor come back. */
+  private @Nullable Step orphans() {
+    return orphans(
+        dependents.stream()
+            .filter(each -> !manifests.isControlled(each.object))
+            .map(Dependent::row)
+            .toList());
+  }
+
+  private @Nullable Step orphans(List<HistoryPage.Found> rows) {
+    if (rows.isEmpty()) {
+      return null;
+    }
+    int page = Math.min(rows.size(), HistoryStore.ROWS_MAX);
+    return () -> {
+      try {
+        int taken = readObjects(rows.subList(0, page), manifests::add);
+        return orphans(rows.subList(taken, rows.size()));
+      } catch (HistoryRows.GoneException e) {
+        throw EtcdError.COMPACTED.exception();
+      }
+    };
+  }
+
+  /** Kubernetes' keys end with the object's name. */
+  private boolean mayBeRelated(byte[] key) {
+    int name = key.length;
+    while (name > 0 && key[name - 1] != '/') {
+      name--;
+    }
+    ByteString whole = UnsafeByteOperations.unsafeWrap(key);
+    return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
+  }
+
+  /** Adds objects of a page. Of a key that comes twice, the first counts. */
+  private int add(List<HistoryPage.Found> page, KeyIndexView now)
+      throws LogException, HistoryRows.GoneException {
+    Map<ByteString, HistoryPage.Found> unseen = new LinkedHashMap<>();
+    for (HistoryPage.Found found : page) {
+      if (!seen.contains(found.key()) && !(missingOnly && exists(found.key(), now))) {
+        unseen.putIfAbsent(found.key(), found);
+      }
+    }
+    List<HistoryPage.Found> rows = List.copyOf(unseen.values());
+    int taken = read(rows, this::add);
+    rows.subList(0, taken).forEach(row -> seen.add(row.key()));
+    return taken == rows.size() ? page.size() : page.indexOf(rows.get(taken));
+  }
+
+  private static boolean exists(ByteString key, KeyIndexView now) {
+    KeyEntry entry = now.get(key.toByteArray());
+    return entry != null && !entry.deleted();
+  }
+
+  private void add(LogRow row) {
+    seen.add(row.key()); // the page is read again if a later row has gone
+    KubernetesObject object = KubernetesObject.of(row.key(), row.value());
+    if (object == null) {
+      manifests.skip(row.key(), row.value());
+      return;
+    }
+    for (String name : RelatedNames.of(object)) {
+      notedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
+    }
+    if (Manifests.hasMaker(object)) {
+      manifests.expect(object);
+      dependents.add(new Dependent(HistoryPage.Found.put(BareRow.of(row)), object.withoutValue()));
+      notedBytes += DEPENDENT_BYTES;
+    } else {
+      manifests.add(object);
+    }
+  }
+
+  /** Takes the memory for the objects and for their text, and gives back what is left over. */
+  private void takeMemory(long textBytes) {
+    long allBytes = manifests.bytes() + notedBytes;
+    long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
+    if (allBytes > bytesMax) {
+      throw HistoryRejection.tooMuch(
+          "these objects have more than "
+              + (bytesMax >> 20)
+              + " MiB: ask for fewer, by their prefix, their namespace or both");
+    }
+    int moreKib = (int) ((allBytes + textBytes) >> 10) - takenKib;
+    if (moreKib > 0 && !memory.tryAcquire(moreKib)) {
+      throw HistoryRejection.tooMuch(
+          "there is no memory for more manifests now: try again later, or ask for fewer objects");
+    }
+    memory.release(Math.max(0, -moreKib));
+    takenKib += moreKib;
+  }
+
+  private int readObjects(List<HistoryPage.Found> page, Consumer<KubernetesObject> target)
+      throws LogException, HistoryRows.GoneException {
+    return read(
+        page,
+        row -> Optional.ofNullable(KubernetesObject.of(row.key(), row.value())).ifPresent(target));
+  }
+
+  /** Passes on the rows that there is time for, and at least one. Returns their number. */
+  private int read(List<HistoryPage.Found> page, Consumer<LogRow> target)
+      throws LogException, HistoryRows.GoneException {
+    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+    int taken = 0;
+    while (taken < page.size()) {
+      List<HistoryPage.Found> part = RowForms.fitting(page, taken);
+      Iterator<LogRow> values = store.rows().whole(HistoryPage.contentIds(part)).iterator();
+      for (HistoryPage.Found found : part) {
+        if (found.content() != null) {
+          store.decoding().run(() -> target.accept(values.next()));
+          takeMemory(0);
+        }
+        taken++;
+        if (time.over()) {
+          return taken;
+        }
+      }
+    }
+    return taken;
+  }
+}

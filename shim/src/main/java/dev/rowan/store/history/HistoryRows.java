@@ -1,0 +1,146 @@
+package dev.rowan.store.history;
+
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.ValueCache;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads rows by their ids, wherever they are: in memory, in the log or in the history. A row only
+ * moves from the log to the history, so it is found if they are read in this order. Blocks on the
+ * database. Any thread.
+ */
+final class HistoryRows {
+  /** Rows that are read with their values only to learn their lengths, at a time. */
+  private static final int MOVED_MAX = 16;
+
+  private final RevisionLog log;
+  private final ValueCache values;
+
+  HistoryRows(RevisionLog log, ValueCache values) {
+    this.log = log;
+    this.values = values;
+  }
+
+  /** A row is in neither place: it was deleted since its id was found. Find the rows again. */
+  static final class GoneException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    GoneException() {
+      super("a row was deleted meanwhile", null, false, false);
+    }
+  }
+
+  /** Fills the gaps of {@code found} with rows that are read by their ids. */
+  private interface Source<R> {
+    List<@Nullable R> read(long[] ids) throws LogException;
+  }
+
+  /**
+   * Reads rows without their values; null for those that were deleted.
+   *
+   * @param ids at most {@link History#ROWS_MAX}
+   */
+  List<@Nullable BareRow> bare(long[] ids) throws LogException {
+    @Nullable BareRow[] found = new BareRow[ids.length];
+    for (int i = 0; i < ids.length; i++) {
+      KeyValue kv = values.cached(ids[i]);
+      if (kv != null) {
+        found[i] = bare(ids[i], kv);
+      }
+    }
+    fill(ids, found, log::bareRows);
+    fill(ids, found, this::moved);
+    return Arrays.asList(found);
+  }
+
+  private static BareRow bare(long id, KeyValue kv) {
+    return new BareRow(
+        id,
+        kv.getKey(),
+        kv.getCreateRevision(),
+        kv.getVersion(),
+        kv.getLease(),
+        kv.getValue().size());
+  }
+
+  /** Reads rows that moved since their ids were found. There are few. */
+  private List<@Nullable BareRow> moved(long[] ids) throws LogException {
+    List<@Nullable BareRow> rows = new ArrayList<>(ids.length);
+    for (int from = 0; from < ids.length; from += MOVED_MAX) {
+      int to = Math.min(ids.length, from + MOVED_MAX);
+      for (@Nullable LogRow row : kept(Arrays.copyOfRange(ids, from, to))) {
+        rows.add(row == null ? null : BareRow.of(row));
+      }
+    }
+    return rows;
+  }
+
+  /** Reads rows with their values. The caller knows that these fit into memory. */
+  List<LogRow> whole(long[] ids) throws LogException, GoneException {
+    return complete(wholeOrGone(ids));
+  }
+
+  /** Reads rows with their values; null for those that were deleted. */
+  List<@Nullable LogRow> wholeOrGone(long[] ids) throws LogException {
+    @Nullable LogRow[] found = new LogRow[ids.length];
+    for (int i = 0; i < ids.length; i++) {
+      KeyValue kv = values.cached(ids[i]);
+      if (kv != null) {
+        found[i] =
+            new LogRow(
+                ids[i],
+                kv.getKey(),
+                kv.getValue(),
+                kv.getCreateRevision(),
+                kv.getVersion(),
+                kv.getLease());
+      }
+    }
+    fill(ids, found, log::rows);
+    fill(ids, found, this::kept);
+    return Arrays.asList(found);
+  }
+
+  private List<@Nullable LogRow> kept(long[] ids) throws LogException {
+    History history = log.history();
+    return history == null ? Arrays.asList(new @Nullable LogRow[ids.length]) : history.rows(ids);
+  }
+
+  private static <R> void fill(long[] ids, @Nullable R[] found, Source<R> source)
+      throws LogException {
+    int[] places = new int[ids.length];
+    long[] missing = new long[ids.length];
+    int n = 0;
+    for (int i = 0; i < ids.length; i++) {
+      if (found[i] == null) {
+        places[n] = i;
+        missing[n++] = ids[i];
+      }
+    }
+    if (n > 0) {
+      int next = 0;
+      for (@Nullable R row : source.read(Arrays.copyOf(missing, n))) {
+        found[places[next++]] = row;
+      }
+    }
+  }
+
+  private static <R> List<R> complete(List<@Nullable R> found) throws GoneException {
+    List<R> rows = new ArrayList<>(found.size());
+    for (@Nullable R row : found) {
+      if (row == null) {
+        throw new GoneException();
+      }
+      rows.add(row);
+    }
+    return rows;
+  }
+}

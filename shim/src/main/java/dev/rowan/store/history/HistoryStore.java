@@ -1,0 +1,350 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store's history: what it held at a moment, and what changed. The answers have no header. Blocks
+ * on the database. Any thread.
+ */
+public final class HistoryStore {
+  /** A command reads most values once. */
+  private static final long CACHE_BYTES = 1 << 20;
+
+  /** Rows in one answer at most. */
+  static final int ROWS_MAX = 500;
+
+  /** Attempts at a read whose rows are deleted while it reads them. */
+  private static final int ATTEMPTS_MAX = 10;
+
+  /** Time to look for rows that pass a filter. The client continues with its next request. */
+  private static final Duration SEARCH_MAX = Duration.ofMillis(100);
+
+  /** The moment of a request that names none. */
+  private static final Moment NOW = Moment.getDefaultInstance();
+
+  private volatile KeyIndex index;
+
+  /** The log from which to read the index again; null if a server keeps the index current. */
+  private final @Nullable RevisionLog unserved;
+
+  private final HistoryRows rows;
+  private final Moments moments;
+  private final StateReader states;
+  private final ChangeReader changes;
+  private final RowForms forms;
+  private final Decoding decoding = new Decoding();
+  private final long manifestBytesMax;
+  private final Semaphore manifestMemory;
+
+  /**
+   * Opens the history of a store.
+   *
+   * @param index which a server keeps current
+   * @param config null if nothing is kept after a compaction
+   */
+  public HistoryStore(
+      RevisionLog log,
+      KeyIndex index,
+      ValueCache values,
+      @Nullable HistoryConfig config,
+      MemoryBudget memory) {
+    this(log, index, values, config, memory, null);
+  }
+
+  private HistoryStore(
+      RevisionLog log,
+      KeyIndex index,
+      ValueCache values,
+      @Nullable HistoryConfig config,
+      MemoryBudget memory,
+      @Nullable RevisionLog unserved) {
+    this.manifestBytesMax = memory.manifestBytes();
+    this.manifestMemory = new Semaphore(Math.toIntExact(manifestBytesMax >> 10));
+    this.index = index;
+    this.unserved = unserved;
+    this.rows = new HistoryRows(log, values);
+    this.moments = new Moments(log, config);
+    this.states = new StateReader(log, rows);
+    this.changes = new ChangeReader(log, rows);
+    this.forms = new RowForms(rows, decoding);
+  }
+
+  /** Opens the history of a store, and reads its keys. Servers may use it meanwhile. */
+  public static HistoryStore of(RevisionLog log) throws LogException {
+    return new HistoryStore(
+        log, index(log), new ValueCache(log, CACHE_BYTES), null, MemoryBudget.ofHeap(), log);
+  }
+
+  /** Reads the keys of a store. */
+  public static KeyIndex index(RevisionLog log) throws LogException {
+    KeyIndex index = new KeyIndex();
+    Head head =
+        log.load(
+            new RevisionLog.LoadVisitor() {
+              @Override
+              public void meta(MetaRow row) {}
+
+              @Override
+              public void row(
+                  long id, byte[] key, long createRevision, long version, long leaseId) {
+                index.load(key, id, createRevision, version, leaseId);
+              }
+            });
+    index.publish(head.revision(), head.compactRevision(), head.position());
+    return index;
+  }
+
+  HistoryRows rows() {
+    return rows;
+  }
+
+  long manifestBytesMax() {
+    return manifestBytesMax;
+  }
+
+  Decoding decoding() {
+    return decoding;
+  }
+
+  /** The revision that a moment means. */
+  long revision(Moment at) throws LogException {
+    return attempt(view -> moments.revision(at, view));
+  }
+
+  private interface Attempt<R> {
+    R read(KeyIndexView view) throws LogException, HistoryRows.GoneException;
+  }
+
+  private <R> R attempt(Attempt<R> read) throws LogException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return read.read(index.view());
+      } catch (HistoryRows.GoneException e) {
+        if (attempt == ATTEMPTS_MAX) {
+          throw EtcdError.COMPACTED.exception();
+        }
+        if (unserved != null) {
+          index = index(unserved);
+        }
+      }
+    }
+  }
+
+  /** The keys of a range at a moment. */
+  public HistoryRangeResponse.Builder range(HistoryRangeRequest request) throws LogException {
+    KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
+    RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
+    int rowsMax = rowsMax(request.getLimit());
+    return attempt(view -> {
+      long revision = moments.revision(request.getAt(), view);
+      HistoryPage found = states.read(view, revision, wanted, rowsMax, SEARCH_MAX);
+      List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
+      requireKept(revision, wanted, found, view);
+      long oldest = moments.oldest(view);
+      long[] times = times(rows, revision, oldest);
+      HistoryRangeResponse.Builder response =
+          HistoryRangeResponse.newBuilder()
+              .setAt(moment(revision, times[rows.size()]))
+              .setOldest(moment(oldest, times[rows.size() + 1]));
+      rows.forEach(response::addRows);
+      History.Place last = found.first(rows.size()).last();
+      return last == null ? response : response.setMore(true).setNextKey(last.nextKey());
+    });
+  }
+
+  /**
+   * Rejects an answer that may lack rows. A key's own change is all that the key was at that
+   * revision, however old it is.
+   */
+  private void requireKept(long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view)
+      throws LogException {
+    boolean itself =
+        wanted.range().single()
+            && !found.rows().isEmpty()
+            && found.rows().getFirst().revision() == revision;
+    if (!itself) {
+      moments.requireKept(revision, wanted.range(), view);
+    }
+  }
+
+  static KeysWanted wanted(ByteString key, ByteString rangeEnd, KeyFilter filter) {
+    return KeysWanted.filtered(
+        KeyRange.of(key, rangeEnd), filter.getContaining(), filter.getNamespace());
+  }
+
+  private static int rowsMax(long limit) {
+    return limit <= 0 || limit > ROWS_MAX ? ROWS_MAX : (int) limit;
+  }
+
+  private static Moment moment(long revision, long timeMillis) {
+    return Moment.newBuilder().setRevision(revision).setTimeMs(timeMillis).build();
+  }
+
+  /** Adds the rows' times. Returns them, followed by those of some more revisions. */
+  private long[] times(List<HistoryRow.Builder> rows, long... more) throws LogException {
+    long[] revisions = new long[rows.size() + more.length];
+    for (int i = 0; i < rows.size(); i++) {
+      revisions[i] = rows.get(i).getKv().getModRevision();
+    }
+    System.arraycopy(more, 0, revisions, rows.size(), more.length);
+    long[] times = moments.times(revisions);
+    for (int i = 0; i < rows.size(); i++) {
+      rows.get(i).setTimeMs(times[i]);
+    }
+    return times;
+  }
+
+  /** The changes of a range between two moments, newest first. */
+  public HistoryChangesResponse.Builder changes(HistoryChangesRequest request) throws LogException {
+    KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
+    RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
+    int rowsMax = rowsMax(request.getLimit());
+    return attempt(view -> {
+      long since = since(request.getSince(), view);
+      long until = moments.revision(request.getUntil(), view);
+      ChangeReader.Query query =
+          new ChangeReader.Query(
+              wanted,
+              RowId.last(since),
+              before(view, request, wanted.range(), until),
+              request.getDeletionsOnly());
+      HistoryPage found = changes.read(view, query, rowsMax, SEARCH_MAX);
+      List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
+      requireAllSince(since, wanted, view);
+      long oldest = moments.oldest(view);
+      long[] times = times(rows, oldest);
+      HistoryChangesResponse.Builder response =
+          HistoryChangesResponse.newBuilder().setOldest(moment(oldest, times[rows.size()]));
+      rows.forEach(response::addRows);
+      History.Place last = found.first(rows.size()).last();
+      return last == null
+          ? response
+          : response
+              .setMore(true)
+              .setBeforeRevision(RowId.revision(last.id()))
+              .setBeforeKey(last.key());
+    });
+  }
+
+  /** The revision after which changes are wanted; 0 for all that are known. */
+  private long since(Moment since, KeyIndexView view) throws LogException {
+    return since.equals(NOW) ? 0 : moments.since(since, view);
+  }
+
+  private void requireAllSince(long since, KeysWanted wanted, KeyIndexView view)
+      throws LogException {
+    if (since > 0) {
+      moments.requireKept(since, wanted.range(), view);
+    }
+  }
+
+  /** The id below which changes are wanted: those up to a revision, or the next ones of a page. */
+  private long before(KeyIndexView view, HistoryChangesRequest request, KeyRange range, long until)
+      throws LogException {
+    long revision = request.getBeforeRevision();
+    if (revision <= 0 || revision > until) {
+      return RowId.last(until) + 1;
+    }
+    if (request.getBeforeKey().isEmpty()) {
+      return RowId.first(revision);
+    }
+    if (!range.contains(request.getBeforeKey().toByteArray())) {
+      throw HistoryRejection.invalid("before_key is outside of the range");
+    }
+    long last = changes.idOf(view, request.getBeforeKey(), revision);
+    return last > 0 ? last : RowId.last(revision) + 1; // it is gone, but not the others
+  }
+
+  /**
+   * The Kubernetes objects of a range at a moment, or those that were deleted since, as documents
+   * of YAML. For a caller who may read all keys.
+   */
+  public Stream<String> manifests(HistoryManifestsRequest request) throws LogException {
+    HistoryManifests manifests = manifests(request, _ -> true);
+    boolean more;
+    do {
+      more = manifests.readPage();
+    } while (more);
+    return manifests.documents();
+  }
+
+  /**
+   * Prepares manifests, which the caller reads page by page and closes.
+   *
+   * @param readable whether the caller may read a key outside of the request's range
+   */
+  public HistoryManifests manifests(
+      HistoryManifestsRequest request, Predicate<ByteString> readable) {
+    return new HistoryManifests(this, request, readable, manifestMemory);
+  }
+
+  /** Takes a page, which may come again if one of its rows has gone. */
+  interface PageVisitor {
+    /** Returns how many rows it has taken: at least one, if there are any. The rest come again. */
+    int take(List<HistoryPage.Found> page, KeyIndexView now)
+        throws LogException, HistoryRows.GoneException;
+  }
+
+  /** Reads keys of a moment. Returns those that are left; null after the last ones. */
+  @Nullable KeysWanted page(KeysWanted wanted, long revision, PageVisitor visitor)
+      throws LogException {
+    return attempt(
+            view -> {
+              HistoryPage found = states.read(view, revision, wanted, ROWS_MAX, SEARCH_MAX);
+              HistoryPage page = found.first(visitor.take(found.rows(), view));
+              requireKept(revision, wanted, page, view);
+              return Optional.ofNullable(page.last());
+            })
+        .map(last -> wanted.startingAt(last.nextKey()))
+        .orElse(null);
+  }
+
+  /** The revision after which changes are wanted; 0 for all that are known. */
+  long since(Moment since) throws LogException {
+    return attempt(view -> since(since, view));
+  }
+
+  /**
+   * Reads deletions, newest first.
+   *
+   * @return the id below which the next ones are; 0 after the last ones
+   */
+  long deletions(KeysWanted wanted, long since, long beforeId, PageVisitor visitor)
+      throws LogException {
+    ChangeReader.Query query = new ChangeReader.Query(wanted, RowId.last(since), beforeId, true);
+    return attempt(view -> {
+      HistoryPage found = changes.read(view, query, ROWS_MAX, SEARCH_MAX);
+      HistoryPage page = found.first(visitor.take(found.rows(), view));
+      requireAllSince(since, wanted, view);
+      History.Place last = page.last();
+      return last == null ? 0 : last.id();
+    });
+  }
+}

@@ -1,0 +1,70 @@
+package dev.rowan.store.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.commit.SmallStore;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Copies of a moment while a server goes on. */
+class HistoryImageTest {
+  private static final HistoryExclusions KEPT =
+      new HistoryExclusions(List.of(ByteString.copyFromUtf8("/events/")));
+
+  @TempDir Path folder;
+
+  /** Begins a copy of revision 3, and then replaces, compacts and prunes its rows. */
+  private static HistoryImage begin(SmallStore store) throws Exception {
+    store.put("/events/a", "1");
+    store.put("/pods/a", "1");
+    HistoryImage image = HistoryImage.of(store.log, Moment.newBuilder().setRevision(3).build());
+    store.put("/events/a", "2");
+    store.put("/pods/a", "2");
+    store.compact(5);
+    HistoryModel.prune(store, KEPT);
+    return image;
+  }
+
+  private static List<String> rows(HistoryImage image) throws Exception {
+    List<String> rows = new ArrayList<>();
+    image.scan(
+        new RevisionLog.ScanVisitor() {
+          @Override
+          public boolean head(Head head) {
+            return true;
+          }
+
+          @Override
+          public void row(LogRow row) {
+            rows.add(row.key().toStringUtf8() + "=" + row.value().toStringUtf8());
+          }
+        });
+    return rows;
+  }
+
+  @Test
+  void keysThatAreNotKeptAreMissing() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
+      assertThat(rows(begin(store))).containsExactly("/pods/a=1");
+    }
+  }
+
+  @Test
+  void aMomentThatExpiresMeanwhileIsRejected() throws Exception {
+    try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
+      HistoryImage image = begin(store);
+      var _ = store.expire(5, 10);
+
+      assertThatThrownBy(() -> rows(image)).hasMessageContaining("expired meanwhile");
+    }
+  }
+}
