@@ -169,7 +169,7 @@ public final class RaftMeasures {
   }
 
   /** Sets who gets the durations. */
-  public void tell(Observer to) {
+  public void setObserver(Observer to) {
     observer = to;
   }
 

@@ -27,7 +27,7 @@ class BadDayTest {
     try (Cluster cluster = Cluster.of(3, folder)) {
       cluster.write("before");
       long stalled = cluster.awaitLeader();
-      cluster.member(stalled).measures().tell(disk);
+      cluster.member(stalled).measures().setObserver(disk);
       var _ = cluster.propose(stalled, "held");
 
       await().atMost(Cluster.PATIENCE).until(() -> cluster.awaitLeader() != stalled);

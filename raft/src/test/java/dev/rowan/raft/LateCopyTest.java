@@ -70,7 +70,7 @@ class LateCopyTest {
       cluster.close(behind);
       fill(cluster);
       cluster.ledger(leader).holdSnapshots(ready);
-      cluster.limits(SHORT_LOG).open(behind, RaftConfig.Start.NEW).measures().tell(slow);
+      cluster.limits(SHORT_LOG).open(behind, RaftConfig.Start.NEW).measures().setObserver(slow);
       ready.countDown();
       slow.arrived.await();
 

@@ -44,7 +44,7 @@ class RaftMeasuresTest {
 
   private static Told told(Cluster cluster, long id) {
     Told told = new Told();
-    cluster.member(id).measures().tell(told);
+    cluster.member(id).measures().setObserver(told);
     return told;
   }
 

@@ -197,7 +197,7 @@ class RaftMemberTest {
     HeldDisk disk = new HeldDisk();
     try (Cluster cluster = new Cluster(folder, limits, null).begin(1)) {
       cluster.write("before");
-      cluster.member(1).measures().tell(disk);
+      cluster.member(1).measures().setObserver(disk);
       List<CompletableFuture<LogPosition>> taken =
           numbered("n", 10).stream().map(text -> cluster.propose(1, text)).toList();
 

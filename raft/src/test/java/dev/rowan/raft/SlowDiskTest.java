@@ -61,7 +61,7 @@ class SlowDiskTest {
 
   @Test
   void anEntryThatIsSentAgainIsAcknowledgedOnceItIsOnTheDisk() throws Exception {
-    followers.forEach(id -> cluster.member(id).measures().tell(disk));
+    followers.forEach(id -> cluster.member(id).measures().setObserver(disk));
     String large = "x".repeat(50_000);
 
     CompletableFuture<LogPosition> written = cluster.propose(leader, large);
@@ -92,7 +92,7 @@ class SlowDiskTest {
   void anAnswerToAHeartbeatDoesNotCountForEntriesThatAreNotOnTheDisk() throws Exception {
     long slow = followers.get(0);
     long next = followers.get(1);
-    cluster.member(slow).measures().tell(disk);
+    cluster.member(slow).measures().setObserver(disk);
     long index = Cluster.get(cluster.propose(leader, "held")).index();
     Cluster.get(cluster.member(leader).transferLeadership(next));
 
@@ -108,8 +108,8 @@ class SlowDiskTest {
   void aLeaderThatWasJustElectedHandsOverOnceItCan() throws Exception {
     long next = followers.get(0);
     long last = followers.get(1);
-    cluster.member(leader).measures().tell(disk);
-    cluster.member(last).measures().tell(disk);
+    cluster.member(leader).measures().setObserver(disk);
+    cluster.member(last).measures().setObserver(disk);
     Cluster.get(cluster.member(leader).transferLeadership(next));
     await().atMost(Cluster.PATIENCE).until(() -> cluster.member(next).status().leader());
 

@@ -80,7 +80,7 @@ public final class Bootstrap {
     MemberFolder folder = MemberFolder.read(config.folder());
     MemberIdentity known = folder.identity();
     if (known != null) {
-      return config.goingOn(known, folder, tls);
+      return config.resuming(known, folder, tls);
     }
     Bootstrap bootstrap = new Bootstrap(config, tls, asking);
     return switch (config.start()) {

@@ -23,9 +23,9 @@ public final class MemberFailure extends Exception {
       root = root.getCause();
     }
     Path data = folder.toAbsolutePath().getParent();
-    String said = root.getMessage();
+    String reason = root.getMessage();
     return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
-            .formatted(data, folder.toFile().getUsableSpace(), said == null ? root : said)
+            .formatted(data, folder.toFile().getUsableSpace(), reason == null ? root : reason)
         + " cause is gone, start it again: it gets the missing data from the others";
   }
 }

@@ -95,7 +95,7 @@ public final class Quorum {
       Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()));
       boolean joined = false;
       try {
-        keepFirst(config, raft);
+        storeFirstMembers(config, raft);
         new JoinWait(quorum.log, raft, asking).await(stopAsked);
         joined = true;
       } finally {
@@ -130,7 +130,7 @@ public final class Quorum {
   }
 
   /** Stores the first members, so that the next start needs no flags, even without a leader. */
-  private static void keepFirst(QuorumConfig config, RaftConfig raft)
+  private static void storeFirstMembers(QuorumConfig config, RaftConfig raft)
       throws StartException, IOException {
     MemberFolder folder = MemberFolder.read(config.folder());
     if (raft.start() == RaftConfig.Start.NEW && folder.first().isEmpty()) {

@@ -127,7 +127,7 @@ public record QuorumConfig(
    *
    * @throws StartException if the flags are those of another member of its cluster
    */
-  RaftConfig goingOn(MemberIdentity known, MemberFolder stored, @Nullable PeerTls peerTls)
+  RaftConfig resuming(MemberIdentity known, MemberFolder stored, @Nullable PeerTls peerTls)
       throws StartException {
     checkOwn(known);
     LOG.atInfo()

@@ -56,12 +56,12 @@ public final class QuorumLog implements RevisionLog {
   private final FileReads reads;
   private final QuorumMachine machine;
   private final RaftMember member;
-  private final Duration patience;
+  private final Duration timeout;
   private final int partBytesMax;
   private final long memberId;
 
   /** The last position that {@link #awaitAppend} returned. Used by the one thread that waits. */
-  private long told;
+  private long notifiedPosition;
 
   private volatile boolean closed;
 
@@ -70,10 +70,10 @@ public final class QuorumLog implements RevisionLog {
     this.reads = new FileReads(file);
     this.machine = machine;
     this.member = member;
-    this.patience = config.timing().proposal();
+    this.timeout = config.timing().proposal();
     this.memberId = config.memberId();
     this.partBytesMax = config.limits().entryBytesMax() / 2;
-    this.told = machine.head().position();
+    this.notifiedPosition = machine.head().position();
   }
 
   /**
@@ -146,7 +146,7 @@ public final class QuorumLog implements RevisionLog {
     String doing = "asking the quorum for the head";
     try {
       long index = await(member.readIndex(), doing);
-      if (!machine.awaitApplied(index, patience)) {
+      if (!machine.awaitApplied(index, timeout)) {
         throw new LogException.Unavailable(
             "this member is behind", new TimeoutException("entry " + index + " is not applied"));
       }
@@ -180,7 +180,7 @@ public final class QuorumLog implements RevisionLog {
     if (now.position() > batch.expectedPosition()) {
       throw conflict(batch, now);
     }
-    machine.proposes(batch.token());
+    machine.setOwnToken(batch.token());
     Deque<CompletableFuture<LogPosition>> entries = new ArrayDeque<>();
     for (dev.rowan.proto.rowanpb.Batch part : BatchCodec.encode(batch, partBytesMax)) {
       if (entries.size() == PARTS_AHEAD) {
@@ -221,7 +221,7 @@ public final class QuorumLog implements RevisionLog {
 
   private <T> T await(CompletableFuture<T> asked, String doing) throws LogException {
     try {
-      return asked.get(2 * patience.toNanos(), TimeUnit.NANOSECONDS);
+      return asked.get(2 * timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       throw interrupted(doing, e);
     } catch (TimeoutException e) {
@@ -249,11 +249,11 @@ public final class QuorumLog implements RevisionLog {
 
   @Override
   public long awaitAppend(Duration atMost) throws InterruptedException {
-    long position = machine.awaitOthers(told, atMost);
-    if (closed || position <= told) {
+    long position = machine.awaitOthers(notifiedPosition, atMost);
+    if (closed || position <= notifiedPosition) {
       return NO_NOTIFICATION;
     }
-    told = position;
+    notifiedPosition = position;
     return position;
   }
 

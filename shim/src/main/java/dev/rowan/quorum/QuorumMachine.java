@@ -69,7 +69,7 @@ final class QuorumMachine implements RaftStateMachine {
   private volatile boolean installing;
 
   /** Gets the duration of each commit to the file, on the applier thread. */
-  private volatile LongConsumer commits = nanos -> {};
+  private volatile LongConsumer commitObserver = nanos -> {};
 
   QuorumMachine(MemberFile file, Membership membership) throws LogException {
     this.file = file;
@@ -89,7 +89,7 @@ final class QuorumMachine implements RaftStateMachine {
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
     }
-    reached(stored);
+    advanceTo(stored);
     return stored;
   }
 
@@ -112,7 +112,7 @@ final class QuorumMachine implements RaftStateMachine {
           throw new IOException(
               "entry " + position.index() + " of the log is of a newer version of Rowan");
     }
-    reached(position);
+    advanceTo(position);
   }
 
   /** If a batch comes twice, the first copy moves the head, and the second one is rejected. */
@@ -131,7 +131,7 @@ final class QuorumMachine implements RaftStateMachine {
     try {
       long begun = System.nanoTime();
       file.write();
-      commits.accept(System.nanoTime() - begun);
+      commitObserver.accept(System.nanoTime() - begun);
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -165,15 +165,15 @@ final class QuorumMachine implements RaftStateMachine {
 
   @Override
   public void configured(LogPosition position, List<Peer> peers) {
-    reached(position);
+    advanceTo(position);
   }
 
   @Override
   public void passed(LogPosition position) {
-    reached(position);
+    advanceTo(position);
   }
 
-  private void reached(LogPosition position) {
+  private void advanceTo(LogPosition position) {
     lock.lock();
     try {
       applied = position;
@@ -244,7 +244,7 @@ final class QuorumMachine implements RaftStateMachine {
     } finally {
       installing = false;
     }
-    reached(position);
+    advanceTo(position);
   }
 
   /** Whether this member is replacing its file with another member's. */
@@ -253,8 +253,8 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   /** Sets who gets the duration of each commit to the file, on the applier thread. */
-  void tellCommits(LongConsumer nanos) {
-    commits = nanos;
+  void setCommitObserver(LongConsumer nanos) {
+    commitObserver = nanos;
   }
 
   private void installed(Head now) {
@@ -366,7 +366,7 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   /** This member is about to propose a batch. */
-  void proposes(long token) {
+  void setOwnToken(long token) {
     ownToken = token;
   }
 

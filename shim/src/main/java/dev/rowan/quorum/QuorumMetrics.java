@@ -76,8 +76,8 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         "Whether another member's state is being taken over.",
         () -> machine.installing() ? 1 : 0);
     metrics.reportLogAndFileSeparately();
-    machine.tellCommits(metrics::fileWritten);
-    measures.tell(this);
+    machine.setCommitObserver(metrics::fileWritten);
+    measures.setObserver(this);
   }
 
   private void reads() {

@@ -105,12 +105,14 @@ public final class HistoryWrites {
    * Notes that rows are deleted from the log and not kept, unless another instance has moved them
    * already.
    */
-  public List<String> gap(@Nullable Known known, long[] ids) {
+  public List<String> recordGap(@Nullable Known known, long[] ids) {
     // The second statement sees what the transaction has moved for which the first one waited.
-    return ids.length == 0 ? List.of() : inlined(List.of(addBytes(inline(0)), noteGap(known, ids)));
+    return ids.length == 0
+        ? List.of()
+        : inlined(List.of(addBytes(inline(0)), gapUpdate(known, ids)));
   }
 
-  private Query noteGap(@Nullable Known known, long[] ids) {
+  private Query gapUpdate(@Nullable Known known, long[] ids) {
     return update(HISTORY_STATE)
         .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, compacted(known)))
         .set(
@@ -133,7 +135,7 @@ public final class HistoryWrites {
   /**
    * Counts more bytes of keys and values. With 0, it only makes others wait for the transaction.
    */
-  public String count(long bytes) {
+  public String countBytes(long bytes) {
     return queries.inlined(addBytes(inline(bytes)));
   }
 
@@ -153,19 +155,20 @@ public final class HistoryWrites {
    *
    * @param excluded prefixes of keys whose rows this instance doesn't keep
    */
-  public Part part(Connection connection, long[] ids, long[] ends, List<ByteString> excluded)
+  public Part nextPart(Connection connection, long[] ids, long[] ends, List<ByteString> excluded)
       throws SQLException {
     LogReads reads = new LogReads(connection, sql);
-    int[] kept = IntStream.range(0, ids.length).filter(i -> ends[i] > 0).toArray();
+    int[] retained = IntStream.range(0, ids.length).filter(i -> ends[i] > 0).toArray();
     Map<Long, Long> missing = new HashMap<>();
     long bytes = 0;
     int next = 0;
-    while (next < kept.length && bytes < STEP_BYTES_MAX) {
-      int[] some = Arrays.copyOfRange(kept, next, Math.min(kept.length, next + LENGTHS_MAX));
+    while (next < retained.length && bytes < STEP_BYTES_MAX) {
+      int[] some =
+          Arrays.copyOfRange(retained, next, Math.min(retained.length, next + LENGTHS_MAX));
       long[] someIds = Arrays.stream(some).mapToLong(i -> ids[i]).toArray();
       for (@Nullable BareRow row : reads.bareRows(someIds)) {
         if (bytes < STEP_BYTES_MAX) {
-          int i = kept[next++];
+          int i = retained[next++];
           if (row == null) {
             missing.put(ids[i], ends[i]);
           } else {
@@ -175,10 +178,10 @@ public final class HistoryWrites {
       }
     }
     boolean gap =
-        kept.length < ids.length
+        retained.length < ids.length
             && Exclusions.excludeMore(excluded, Exclusions.stored(connection, sql));
     return new Part(
-        next < kept.length ? kept[next] : ids.length, lostEnd(connection, missing), gap);
+        next < retained.length ? retained[next] : ids.length, lostEnd(connection, missing), gap);
   }
 
   /** Another instance may have moved the missing rows, but an older version deletes them. */
@@ -199,8 +202,8 @@ public final class HistoryWrites {
    * @param ids the rows of the part
    * @param ends the end of each row; 0 for a row that isn't kept
    */
-  public List<String> keep(@Nullable Known known, long[] ids, long[] ends, Part part) {
-    List<String> statements = new ArrayList<>(settle(known, ids, part.lostEnd));
+  public List<String> copyToHistory(@Nullable Known known, long[] ids, long[] ends, Part part) {
+    List<String> statements = new ArrayList<>(recordMove(known, ids, part.lostEnd));
     long[] dropped =
         IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
     if (part.gap && dropped.length > 0) {
@@ -209,16 +212,16 @@ public final class HistoryWrites {
             "another instance keeps keys that this one leaves out, so the history begins again."
                 + " Start all instances with the same --history-exclude");
       }
-      statements.add(queries.inlined(noteGap(known, dropped)));
+      statements.add(queries.inlined(gapUpdate(known, dropped)));
     }
-    List<Row> kept =
+    List<Row> retained =
         IntStream.range(0, ids.length)
             .filter(i -> ends[i] > 0)
             .mapToObj(i -> new Row(ids[i], ends[i]))
             .sorted(Comparator.comparingLong(Row::id))
             .toList();
-    if (!kept.isEmpty()) {
-      statements.addAll(inlined(copy(kept)));
+    if (!retained.isEmpty()) {
+      statements.addAll(inlined(copy(retained)));
     }
     return statements;
   }
@@ -264,7 +267,7 @@ public final class HistoryWrites {
    *
    * @param lostEnd as in {@link Part}
    */
-  public List<String> settle(@Nullable Known known, long[] ids, long lostEnd) {
+  public List<String> recordMove(@Nullable Known known, long[] ids, long lostEnd) {
     Query settle =
         Queries.settleHistory(pruned(known), compacted(known), RowId.newestRevision(ids));
     return inlined(lostEnd == 0 ? List.of(settle) : List.of(settle, completeFrom(lostEnd)));

@@ -37,10 +37,11 @@ final class ServerHistory extends QueriedHistory {
     HistoryWrites statements = writes.get();
     HistoryWrites.Part part =
         connections.call(
-            "measuring rows of", connection -> statements.part(connection, all, ends, excluded));
+            "measuring rows of",
+            connection -> statements.nextPart(connection, all, ends, excluded));
     long[] ids = Arrays.copyOf(all, part.count());
     try {
-      log.prune(ids, known -> statements.keep(known, ids, ends, part));
+      log.prune(ids, known -> statements.copyToHistory(known, ids, ends, part));
     } catch (LogException.Full e) {
       warnOfNoSpace(e);
       log.prune(ids);

@@ -211,7 +211,7 @@ public abstract class ServerLog implements RevisionLog {
 
   @Override
   public final void prune(long[] ids) throws LogException {
-    prune(ids, known -> historyWrites.get().gap(known, ids));
+    prune(ids, known -> historyWrites.get().recordGap(known, ids));
   }
 
   /** Makes the statements for the history that run before a step of pruning. */

@@ -61,7 +61,7 @@ final class SqliteHistoryWriter {
 
   /** Notes that rows are deleted from the log and not kept. */
   void gap(long[] ids) throws SQLException {
-    execute(WRITES.get().gap(null, ids));
+    execute(WRITES.get().recordGap(null, ids));
   }
 
   private void execute(List<String> all) throws SQLException {
@@ -81,8 +81,8 @@ final class SqliteHistoryWriter {
       lock(statement);
       long usedBefore = usedPages(statement);
       SqliteRowCopy.Copied copied = rows.copy(ids, ends);
-      execute(WRITES.get().settle(null, Arrays.copyOf(ids, copied.count()), copied.lostEnd()));
-      statement.executeUpdate(WRITES.get().count(copied.bytes()));
+      execute(WRITES.get().recordMove(null, Arrays.copyOf(ids, copied.count()), copied.lostEnd()));
+      statement.executeUpdate(WRITES.get().countBytes(copied.bytes()));
       countPages(statement, usedBefore);
       return copied.count();
     }
@@ -90,7 +90,7 @@ final class SqliteHistoryWriter {
 
   /** Takes the write lock. After a read, SQLite can't wait for it. */
   private static void lock(Statement statement) throws SQLException {
-    statement.executeUpdate(WRITES.get().count(0));
+    statement.executeUpdate(WRITES.get().countBytes(0));
   }
 
   /** Deletes the oldest rows, or times. The pages of times aren't counted when they are stored. */

@@ -81,7 +81,7 @@ public final class RaftFolder {
   public FoundLog prepare(RaftStateMachine machine) throws RaftException, IOException {
     Files.createDirectories(log);
     boolean begun = checkIdentity();
-    LogPosition applied = settled(machine);
+    LogPosition applied = installReceived(machine);
     OwnFiles.deleteSnapshots(snapshots());
     if (!VoteFile.in(current)) {
       checkNew(begun, applied);
@@ -93,7 +93,7 @@ public final class RaftFolder {
     files.checkNames(applied);
     long last = align(files.read(applied), before, applied);
     if (config.start() == RaftConfig.Start.FORCE_NEW) {
-      goOnAlone(term + 1, last + 1);
+      forceSoleMember(term + 1, last + 1);
     }
     return new FoundLog(applied, MembersFile.read(current));
   }
@@ -134,7 +134,7 @@ public final class RaftFolder {
    * Installs a received snapshot. The process may have ended after Ratis had cut the log for the
    * snapshot, and before the state machine had installed it.
    */
-  private LogPosition settled(RaftStateMachine machine) throws RaftException, IOException {
+  private LogPosition installReceived(RaftStateMachine machine) throws RaftException, IOException {
     LogPosition applied = machine.applied();
     ReceivedState received = ReceivedState.latest(snapshots()).orElse(null);
     if (received == null) {
@@ -145,7 +145,7 @@ public final class RaftFolder {
       try {
         machine.install(received.file(), received.position());
       } catch (IOException e) {
-        return without(received, machine, e);
+        return skipUnusable(received, machine, e);
       }
       applied = received.position();
     }
@@ -158,7 +158,8 @@ public final class RaftFolder {
   }
 
   /** Continues without an unusable snapshot, if the log reaches back to the state machine. */
-  private LogPosition without(ReceivedState received, RaftStateMachine machine, IOException why)
+  private LogPosition skipUnusable(
+      ReceivedState received, RaftStateMachine machine, IOException why)
       throws RaftException, IOException {
     LogPosition applied = machine.applied();
     try {
@@ -244,7 +245,7 @@ public final class RaftFolder {
   }
 
   /** Appends an entry that makes this member the only one, in a new term. */
-  private void goOnAlone(long term, long index) throws RaftException, IOException {
+  private void forceSoleMember(long term, long index) throws RaftException, IOException {
     Peer self =
         config.peers().stream()
             .filter(peer -> peer.id() == config.memberId())

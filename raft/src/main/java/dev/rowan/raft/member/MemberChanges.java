@@ -117,12 +117,12 @@ final class MemberChanges {
           if (thrown == null) {
             made.complete(null);
           } else {
-            again(change, made, deadlineNanos, PeerError.of(thrown));
+            retryOrFail(change, made, deadlineNanos, PeerError.of(thrown));
           }
         });
   }
 
-  private void again(
+  private void retryOrFail(
       Change change, CompletableFuture<Void> made, long deadlineNanos, PeerError error) {
     String why = String.valueOf(error.getMessage());
     switch (error.code()) {
@@ -160,9 +160,9 @@ final class MemberChanges {
       return CompletableFuture.failedFuture(e);
     }
     boolean isNew = change.kind() == Kind.ADD_VOTER || change.kind() == Kind.ADD_LEARNER;
-    CompletableFuture<Boolean> there =
-        isNew ? there(change) : CompletableFuture.completedFuture(true);
-    return there
+    CompletableFuture<Boolean> reachable =
+        isNew ? checkReachable(change) : CompletableFuture.completedFuture(true);
+    return reachable
         .thenComposeAsync(
             greeted -> {
               if (isNew) {
@@ -178,7 +178,7 @@ final class MemberChanges {
    * Checks that the member to add runs at its address and belongs to this cluster. A slow member
    * may take as long as a proposal. Fails at once if no process listens there, or another member.
    */
-  private CompletableFuture<Boolean> there(Change change) {
+  private CompletableFuture<Boolean> checkReachable(Change change) {
     Duration atMost = config.timing().proposal();
     PeerLink link = links.fresh(change.peerId(), change.address(), atMost);
     return link.call(Frame.PING, Payload.EMPTY, atMost, body -> true)

@@ -36,7 +36,7 @@ final class MemberService implements PeerService {
   private final SnapshotFiles snapshots;
   private final EarlyElection earlyElection;
   private final PeerCalls application;
-  private long heardNanos = System.nanoTime();
+  private long leaderContactNanos = System.nanoTime();
 
   MemberService(
       Ratis.Surroundings around,
@@ -65,7 +65,7 @@ final class MemberService implements PeerService {
     return switch (kind) {
       case Frame.VOTE, Frame.ELECT -> ratis.answer(kind, from, body);
       case Frame.APPEND, Frame.SNAPSHOT_NOTICE -> {
-        heardNanos = System.nanoTime();
+        leaderContactNanos = System.nanoTime();
         yield ratis.answer(kind, from, body);
       }
       case Frame.STREAM -> stream(body.readLong(), body.readLong(), body.readLong(), rejection);
@@ -146,7 +146,7 @@ final class MemberService implements PeerService {
   }
 
   /** When a leader last sent something, as {@link System#nanoTime}. */
-  long heardNanos() {
-    return heardNanos;
+  long leaderContactNanos() {
+    return leaderContactNanos;
   }
 }

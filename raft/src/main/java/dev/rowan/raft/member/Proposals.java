@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Proposals implements AutoCloseable {
   private final RaftConfig.Limits limits;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final Leadership leadership;
   private final Intake intake;
   private final Executor ratis;
@@ -70,7 +70,7 @@ final class Proposals implements AutoCloseable {
    */
   Proposals(RaftConfig config, Leadership leadership, Intake intake, Executor ratis) {
     limits = config.limits();
-    patienceNanos = config.timing().proposal().toNanos();
+    timeoutNanos = config.timing().proposal().toNanos();
     this.leadership = leadership;
     this.intake = intake;
     this.ratis = ratis;
@@ -96,7 +96,7 @@ final class Proposals implements AutoCloseable {
     if (proposals > limits.waitingMax() || (proposals > 1 && bytes > limits.waitingBytesMax())) {
       outcome.completeExceptionally(new RaftException.Busy("too many proposals wait for the log"));
     } else {
-      waiting.add(new Proposal(outcome, System.nanoTime() + patienceNanos, entry));
+      waiting.add(new Proposal(outcome, System.nanoTime() + timeoutNanos, entry));
       appendWaiting();
     }
     return outcome;
@@ -167,19 +167,19 @@ final class Proposals implements AutoCloseable {
 
   /** The state was replaced by a later one, which may hold any of the open proposals. */
   void installed() {
-    giveUp(any -> true);
+    failAsUnknown(any -> true);
   }
 
   /** Fails expired proposals, and appends those that wait. Never waits. */
   void check() {
-    giveUp(first -> first.proposal.late());
+    failAsUnknown(first -> first.proposal.late());
     failWaiting(proposal -> proposal.late() || !leadership.leads());
     if (!waiting.isEmpty()) {
       ratis.execute(this::appendWaiting);
     }
   }
 
-  private void giveUp(Predicate<Appended> due) {
+  private void failAsUnknown(Predicate<Appended> due) {
     for (Appended next = take(due); next != null; next = take(due)) {
       next.proposal.outcome.completeExceptionally(
           new RaftException.UnknownOutcome("the outcome of the proposal isn't known"));
@@ -198,6 +198,6 @@ final class Proposals implements AutoCloseable {
   public void close() {
     closed = true;
     failWaiting(any -> true);
-    giveUp(any -> true);
+    failAsUnknown(any -> true);
   }
 }

@@ -63,9 +63,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private final CompletableFuture<RaftStop> stopped = new CompletableFuture<>();
 
   /** The term and leader that the listener was notified of last. Used by the Raft thread. */
-  private long toldTerm = -1;
+  private long notifiedTerm = -1;
 
-  private long toldLeader;
+  private long notifiedLeader;
 
   static RaftNode open(
       RaftConfig config,
@@ -153,7 +153,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
         report();
         ratis.tick();
         snapshots.expire();
-        removal.check(service.heardNanos());
+        removal.check(service.leaderContactNanos());
         earlyElection.check();
       } else if (removal.leftLog()) {
         removed();
@@ -169,9 +169,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private void report() {
     long term = leadership.term();
     long leader = leadership.leaderId();
-    if ((leader != toldLeader || term != toldTerm) && term == leadership.term()) {
-      toldTerm = term;
-      toldLeader = leader;
+    if ((leader != notifiedLeader || term != notifiedTerm) && term == leadership.term()) {
+      notifiedTerm = term;
+      notifiedLeader = leader;
       listener.changed(term, leader);
     }
     proposals.check();

@@ -41,13 +41,13 @@ final class RemovalCheck {
   /**
    * Asks the others, once an election timeout, if no leader has sent anything for two.
    *
-   * @param heardNanos when a leader sent something last, as {@link System#nanoTime}
+   * @param leaderContactNanos when a leader sent something last, as {@link System#nanoTime}
    */
-  void check(long heardNanos) {
+  void check(long leaderContactNanos) {
     wasMember = wasMember || isCommittedMember();
     long now = System.nanoTime();
     if (leadership.leads()
-        || now - heardNanos < 2 * election.toNanos()
+        || now - leaderContactNanos < 2 * election.toNanos()
         || now - askedNanos < election.toNanos()
         || !wasMember) {
       return;

@@ -58,7 +58,7 @@ final class Appender extends LogAppenderBase {
   private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean started;
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long contactNanos = System.nanoTime();
 
   /** Guards the fields below. Only the appender's thread waits for it. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -92,7 +92,7 @@ final class Appender extends LogAppenderBase {
   }
 
   PeerProgress progress() {
-    Duration silence = Duration.ofNanos(System.nanoTime() - heardNanos);
+    Duration silence = Duration.ofNanos(System.nanoTime() - contactNanos);
     return new PeerProgress(peerId, getFollower().getMatchIndex(), silence);
   }
 
@@ -226,7 +226,7 @@ final class Appender extends LogAppenderBase {
       return;
     }
     long last = first + entries.size() - 1;
-    take(
+    onReply(
         append(entries, previous, last),
         reply -> {
           entriesUnderWay = false;
@@ -244,7 +244,7 @@ final class Appender extends LogAppenderBase {
     heartbeatUnderWay = true;
     heartbeatDueNanos = System.nanoTime() + heartbeatNanos;
     TermIndex previous = getPrevious(first);
-    take(
+    onReply(
         append(List.of(), previous, first - 1),
         reply -> {
           heartbeatUnderWay = false;
@@ -267,7 +267,7 @@ final class Appender extends LogAppenderBase {
   }
 
   /** Runs a handler once the reply is there. It gets null if the call failed. */
-  private <T> void take(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
+  private <T> void onReply(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
     var _ =
         call.whenComplete((reply, failure) -> {
           replies.add(() -> handler.accept(reply));
@@ -283,15 +283,15 @@ final class Appender extends LogAppenderBase {
    */
   private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
     if (reply == null) {
-      notAnswered();
+      markUnreachable();
       return;
     }
-    heard();
+    recordContact();
     switch (reply.getResult()) {
-      case SUCCESS -> matches(last >= 0 ? last : durable(first - 1, reply));
+      case SUCCESS -> advanceMatchIndex(last >= 0 ? last : durable(first - 1, reply));
       case INCONSISTENCY -> {
         if (!entriesUnderWay) {
-          differs(first, reply.getNextIndex());
+          rewindNextIndex(first, reply.getNextIndex());
         }
       }
       case NOT_LEADER, UNRECOGNIZED -> deposed(reply.getTerm());
@@ -307,14 +307,14 @@ final class Appender extends LogAppenderBase {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));
   }
 
-  private void matches(long index) {
+  private void advanceMatchIndex(long index) {
     getFollower().updateNextIndex(index + 1);
     if (getFollower().updateMatchIndex(index)) {
       getLeaderState().onFollowerSuccessAppendEntries(getFollower());
     }
   }
 
-  private void differs(long first, long wanted) {
+  private void rewindNextIndex(long first, long wanted) {
     FollowerInfo follower = getFollower();
     if (first == follower.getMatchIndex() + 1 && wanted < first) {
       // It has lost its disk.
@@ -335,7 +335,7 @@ final class Appender extends LogAppenderBase {
             .setLastRaftConfigurationLogEntryProto(
                 LogProtoUtils.toLogEntryProto(members, null, members.getLogEntryIndex()));
     offer.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(start);
-    take(
+    onReply(
         rpc.offer(peerId, offer.build()),
         reply -> {
           entriesUnderWay = false;
@@ -345,10 +345,10 @@ final class Appender extends LogAppenderBase {
 
   private void offered(@Nullable InstallSnapshotReplyProto reply, long start) {
     if (reply == null) {
-      notAnswered();
+      markUnreachable();
       return;
     }
-    heard();
+    recordContact();
     switch (reply.getResult()) {
       case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
         getFollower().setSnapshotIndex(reply.getSnapshotIndex());
@@ -362,13 +362,13 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  private void heard() {
+  private void recordContact() {
     unreachable = false;
-    heardNanos = System.nanoTime();
+    contactNanos = System.nanoTime();
     getFollower().updateLastRpcResponseTime();
   }
 
-  private void notAnswered() {
+  private void markUnreachable() {
     unreachable = true;
     pause();
   }

@@ -201,7 +201,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     } else if (!callsBack) {
       from = caller;
       measured = shared.measures().of(caller);
-      shared.links().heard(caller);
+      shared.links().resetBackoff(caller);
       send(context, Frame.REPLY, call, Payload.EMPTY);
     } else if (!shared
         .links()

@@ -68,10 +68,10 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /** Called when a member connects. The next call to it skips the pause after a failed attempt. */
-  public void heard(long peerId) {
+  public void resetBackoff(long peerId) {
     PeerRoute route = routes.get(peerId);
     if (route != null) {
-      route.heard();
+      route.resetBackoff();
     }
   }
 
@@ -158,7 +158,7 @@ public final class PeerLinks implements AutoCloseable {
     return !listensSecurely || !config.directory().allSecure();
   }
 
-  void answeredBy(PeerServer listening) {
+  void setServer(PeerServer listening) {
     server = listening;
   }
 

@@ -142,7 +142,7 @@ final class PeerRoute {
   private synchronized void dialled(
       Lane lane, PeerAddress address, PeerLink made, boolean greeted, int attemptsLeft) {
     Slot slot = slot(lane);
-    note(address, made, greeted);
+    recordAttempt(address, made, greeted);
     if (greeted && closed) {
       made.end();
     } else if (greeted) {
@@ -158,7 +158,7 @@ final class PeerRoute {
     }
   }
 
-  private synchronized void note(PeerAddress address, PeerLink made, boolean greeted) {
+  private synchronized void recordAttempt(PeerAddress address, PeerLink made, boolean greeted) {
     if (!greeted && address.equals(next())) {
       turn++;
     }
@@ -201,7 +201,7 @@ final class PeerRoute {
     PeerAddress address = next();
     PeerLink made = links.dial(peerId, address, greetingMax);
     made.whenGreeted(greeted -> {
-      note(address, made, greeted);
+      recordAttempt(address, made, greeted);
       if (!greeted && !large.works()) {
         links.askToCallBack(peerId, Lane.LARGE);
       }
@@ -226,7 +226,7 @@ final class PeerRoute {
   }
 
   /** Lets the next call skip the pause after a failed attempt. */
-  synchronized void heard() {
+  synchronized void resetBackoff() {
     refused.clear();
     for (Slot slot : List.of(small, large)) {
       PeerLink link = slot.link;

@@ -73,7 +73,7 @@ public final class PeerServer implements AutoCloseable {
             "cannot listen for members on " + listener.address() + ": " + e.getMessage(), e);
       }
     }
-    links.answeredBy(server);
+    links.setServer(server);
     return server;
   }
 

@@ -94,10 +94,10 @@ public final class Manifests {
    * unless it {@link #isControlled}.
    */
   public void expect(KubernetesObject object) {
-    note(object);
+    markPresent(object);
     JsonObject volume = object.is("", "PersistentVolume") ? object.tree() : null;
     if (volume != null && !GeneratedObjects.contains(object, volume)) {
-      keep(volumes, object.name());
+      addCounted(volumes, object.name());
     }
   }
 
@@ -106,7 +106,7 @@ public final class Manifests {
     if (value.startsWith(Lookalikes.CBOR)) {
       inCbor++;
     } else if (Lookalikes.mayBeObject(value) || Lookalikes.mayBeSecret(key, value)) {
-      keep(unreadable, Undecoded.name(key));
+      addCounted(unreadable, Undecoded.name(key));
     }
   }
 
@@ -120,17 +120,17 @@ public final class Manifests {
    * All others are dropped, since an object that is made again has another uid.
    */
   public void addOwner(KubernetesObject object) {
-    keep(existing, object.uid());
+    addCounted(existing, object.uid());
   }
 
   /** Notes an object that exists, as {@link #addOwner} does, and leaves out what it makes. */
   public void addExisting(KubernetesObject object) {
     addOwner(object);
-    keep(existingPlaces, place(object.kind(), object.namespace(), object.name()));
-    note(object);
+    addCounted(existingPlaces, place(object.kind(), object.namespace(), object.name()));
+    markPresent(object);
   }
 
-  private void keep(Set<String> names, String name) {
+  private void addCounted(Set<String> names, String name) {
     if (names.add(name)) {
       bytes += NAME_BYTES + name.length();
     }
@@ -140,12 +140,12 @@ public final class Manifests {
     return kind + "/" + namespace + "/" + name;
   }
 
-  private void note(KubernetesObject object) {
-    keep(present, object.uid());
+  private void markPresent(KubernetesObject object) {
+    addCounted(present, object.uid());
     if (object.is("", "Service")) {
       JsonObject tree = object.tree();
       if (tree != null && !Json.object(tree, "spec", "selector").isEmpty()) {
-        keep(services, object.namespace() + "/" + object.name());
+        addCounted(services, object.namespace() + "/" + object.name());
       }
     }
   }
@@ -188,7 +188,7 @@ public final class Manifests {
   }
 
   private String document(KubernetesObject object, JsonObject tree) {
-    keepOwners(Json.object(tree, "metadata"));
+    dropMissingOwners(Json.object(tree, "metadata"));
     if (object.is("", "PersistentVolumeClaim")
         && !volumes.contains(Json.text(Json.object(tree, "spec"), "volumeName"))) {
       Json.object(tree, "spec").remove("volumeName");
@@ -225,7 +225,7 @@ public final class Manifests {
    * Whether an object has a controller that makes it again. What holds data of its own isn't left
    * to it.
    */
-  public static boolean hasMaker(KubernetesObject object) {
+  public static boolean isRecreatedByController(KubernetesObject object) {
     return !object.controller().uid().isEmpty()
         && !object.is("", "Secret")
         && !object.is("", "ConfigMap")
@@ -235,7 +235,7 @@ public final class Manifests {
   /** Whether the controller that makes the object again exists, or comes back too. */
   public boolean isControlled(KubernetesObject object) {
     Metadata.Controller controller = object.controller();
-    return hasMaker(object)
+    return isRecreatedByController(object)
         && (present.contains(controller.uid()) || existsAgain(controller, object.namespace()));
   }
 
@@ -251,7 +251,7 @@ public final class Manifests {
         && services.contains(object.namespace() + "/" + object.name());
   }
 
-  private void keepOwners(JsonObject metadata) {
+  private void dropMissingOwners(JsonObject metadata) {
     if (metadata.get("ownerReferences") instanceof JsonArray owners) {
       JsonArray kept = new JsonArray();
       for (JsonElement owner : owners) {

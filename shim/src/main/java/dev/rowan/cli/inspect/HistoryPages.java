@@ -27,17 +27,17 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
    *
    * @param notes receives since when the history is complete
    */
-  HistoryPages known(Consumer<String> notes) throws CommandException {
+  HistoryPages clampedToHistory(Consumer<String> notes) throws CommandException {
     return switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
-          isKnown(since, notes) ? this : with(new Inspection.Question.History(EVER, until));
+          historyCovers(since, notes) ? this : with(new Inspection.Question.History(EVER, until));
       case Inspection.Question.Deleted(Moment since, Moment until) ->
-          isKnown(since, notes) ? this : with(new Inspection.Question.Deleted(EVER, until));
+          historyCovers(since, notes) ? this : with(new Inspection.Question.Deleted(EVER, until));
       case Inspection.Question.State _ -> this;
     };
   }
 
-  private boolean isKnown(Moment since, Consumer<String> notes) throws CommandException {
+  private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
     // Manifests of older deletions would bring back what nobody asked for.
     if (since.equals(EVER) || asked.output() == Inspection.Output.MANIFEST) {
       return true;

@@ -36,7 +36,7 @@ public final class Inspector {
       Inspection known = asked;
       for (KeyNames.Keys keys : KeyNames.of(asked.keys(), deleted)) {
         try {
-          HistoryPages pages = new HistoryPages(source, known, keys).known(notes);
+          HistoryPages pages = new HistoryPages(source, known, keys).clampedToHistory(notes);
           known = pages.asked();
           if (print(pages, out, redirected, notes)) {
             return;

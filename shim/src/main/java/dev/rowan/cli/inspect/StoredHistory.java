@@ -20,11 +20,11 @@ final class StoredHistory implements HistorySource {
   private static final String SEPARATOR = "---\n";
 
   private final RevisionLog log;
-  private final HistoryStore past;
+  private final HistoryStore history;
 
-  private StoredHistory(RevisionLog log, HistoryStore past) {
+  private StoredHistory(RevisionLog log, HistoryStore history) {
     this.log = log;
-    this.past = past;
+    this.history = history;
   }
 
   static HistorySource open(Endpoint endpoint) throws CommandException {
@@ -66,18 +66,18 @@ final class StoredHistory implements HistorySource {
 
   @Override
   public HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException {
-    return read(() -> past.range(request).build());
+    return read(() -> history.range(request).build());
   }
 
   @Override
   public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
-    return read(() -> past.changes(request).build());
+    return read(() -> history.changes(request).build());
   }
 
   @Override
   public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
       throws CommandException {
-    Iterator<String> documents = read(() -> past.manifests(request).iterator());
+    Iterator<String> documents = read(() -> history.manifests(request).iterator());
     while (documents.hasNext()) {
       yaml.accept(documents.next());
       if (documents.hasNext()) {

@@ -23,7 +23,7 @@ final class CommandCodec {
   private CommandCodec() {}
 
   /** Whether the leader carries a command out for all members. */
-  static boolean ofLeader(Command<?> command) {
+  static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
       case Command.ExpireLeases _, Command.BeginTerm _ -> false;
       case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.EndTokens);

@@ -75,7 +75,7 @@ final class CommandForwarder implements Forwarding {
   /** Sets the leader; 0 while none is known. */
   void leader(long id) {
     commands.leader(id);
-    goOn();
+    dispatchWaiting();
   }
 
   @Override
@@ -85,7 +85,7 @@ final class CommandForwarder implements Forwarding {
 
   @Override
   public boolean take(QueuedCommand<?> queued) {
-    if (commands.leads() || !CommandCodec.ofLeader(queued.command())) {
+    if (commands.leads() || !CommandCodec.runsOnLeader(queued.command())) {
       return false;
     }
     queued.trace().enter(CallTrace.Stage.ASK_LEADER);
@@ -117,7 +117,7 @@ final class CommandForwarder implements Forwarding {
     List<QueuedCommand<?>> forwarded = new ArrayList<>();
     List<QueuedCommand<?>> own = new ArrayList<>();
     for (QueuedCommand<?> queued : batch) {
-      (CommandCodec.ofLeader(queued.command()) ? forwarded : own).add(queued);
+      (CommandCodec.runsOnLeader(queued.command()) ? forwarded : own).add(queued);
     }
     forwarded.forEach(queued -> queued.trace().enter(CallTrace.Stage.ASK_LEADER));
     if (commands.addBack(forwarded)) {
@@ -128,7 +128,7 @@ final class CommandForwarder implements Forwarding {
   }
 
   /** Forwards the waiting commands, or queues them here if this member leads by now. */
-  private void goOn() {
+  private void dispatchWaiting() {
     commands.takeOwn().forEach(sequencer::queue);
     send();
   }
@@ -154,9 +154,9 @@ final class CommandForwarder implements Forwarding {
           if (thrown == null) {
             arrived(call, bytes);
           } else if (RaftException.NotDone.causes(thrown)) {
-            notCarriedOut(call);
+            requeue(call);
           } else {
-            unknown(call, thrown);
+            handleUnknownOutcome(call, thrown);
           }
         });
   }
@@ -180,13 +180,14 @@ final class CommandForwarder implements Forwarding {
     try {
       reply = Reply.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      unknown(call, e);
+      handleUnknownOutcome(call, e);
       return;
     }
     if (reply.getNotLeading()) {
-      notCarriedOut(call);
+      requeue(call);
     } else if (reply.getAnswersCount() != call.commands().size()) {
-      unknown(call, new InvalidProtocolBufferException("not as many answers as commands"));
+      handleUnknownOutcome(
+          call, new InvalidProtocolBufferException("not as many answers as commands"));
     } else if (commands.arrived(call, reply)) {
       read(reply.getPosition());
     }
@@ -232,12 +233,12 @@ final class CommandForwarder implements Forwarding {
     }
   }
 
-  private void notCarriedOut(SentCall call) {
+  private void requeue(SentCall call) {
     commands.putBack(call, call.commands());
-    goOn();
+    dispatchWaiting();
   }
 
-  private void unknown(SentCall call, Throwable thrown) {
+  private void handleUnknownOutcome(SentCall call, Throwable thrown) {
     List<QueuedCommand<?>> again = new ArrayList<>();
     List<QueuedCommand<?>> lost = new ArrayList<>();
     for (QueuedCommand<?> queued : call.commands()) {
@@ -253,7 +254,7 @@ final class CommandForwarder implements Forwarding {
           .log("the leader was lost; whether it carried out these requests isn't known");
       QueuedCommand.failAll(lost, EtcdError.TIMED_OUT_LEADER_FAILED);
     }
-    goOn();
+    dispatchWaiting();
   }
 
   @Override
@@ -266,7 +267,7 @@ final class CommandForwarder implements Forwarding {
     for (QueuedCommand<?> queued : open.sent()) {
       rejectLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
-    goOn();
+    dispatchWaiting();
     // Commands that paused after a failed call go on at the next check.
     return Deadlines.PRECISION.toNanos();
   }

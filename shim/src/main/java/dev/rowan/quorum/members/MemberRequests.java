@@ -128,18 +128,18 @@ final class MemberRequests {
       if (options.strict() && change.hasAdd() && unhealthy) {
         reject(EtcdError.UNHEALTHY);
       } else {
-        again();
+        retryLater();
       }
     }
 
-    private void again() {
+    private void retryLater() {
       var _ = timer.schedule(this::attempt, RETRY_AFTER.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void answered(@Nullable MemberAnswer given, @Nullable Throwable thrown) {
       if (given == null) {
         if (thrown != null && RaftException.NotDone.causes(thrown)) {
-          again();
+          retryLater();
         } else {
           reject(MemberProposals.rejection(thrown).error());
         }
@@ -151,7 +151,7 @@ final class MemberRequests {
           EtcdError error = named(given.getRefusal());
           if (error == EtcdError.NOT_LEADER
               || (error == EtcdError.UNHEALTHY && mayBeHealthySoon())) {
-            again();
+            retryLater();
           } else {
             reject(error);
           }

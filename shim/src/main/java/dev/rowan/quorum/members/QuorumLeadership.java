@@ -22,10 +22,10 @@ final class QuorumLeadership implements Leadership {
   private final Membership membership;
   private final LongSupplier promotions;
   private final ScheduledExecutorService timer;
-  private final Duration patience;
+  private final Duration timeout;
 
   /**
-   * @param patience longest wait for the new leader after a transfer
+   * @param timeout longest wait for the new leader after a transfer
    */
   QuorumLeadership(
       long self,
@@ -34,14 +34,14 @@ final class QuorumLeadership implements Leadership {
       Membership membership,
       LongSupplier promotions,
       ScheduledExecutorService timer,
-      Duration patience) {
+      Duration timeout) {
     this.self = self;
     this.raft = raft;
     this.leaders = leaders;
     this.membership = membership;
     this.promotions = promotions;
     this.timer = timer;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** The numbers are read one after the other, so the applied index may be ahead of the commit. */
@@ -107,7 +107,7 @@ final class QuorumLeadership implements Leadership {
         });
     var _ =
         timer.schedule(
-            () -> leads.completeExceptionally(late), patience.toMillis(), TimeUnit.MILLISECONDS);
+            () -> leads.completeExceptionally(late), timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private EtcdException rejection(@Nullable Throwable thrown) {

@@ -71,7 +71,7 @@ final class Reconciliation {
   private int turn;
 
   /** The last error logged for each member, so that each is logged once. */
-  private final Map<Long, String> troubles = new HashMap<>();
+  private final Map<Long, String> loggedErrors = new HashMap<>();
 
   /** A caller that waits until Raft's set agrees with the list about a member. */
   private record Awaited(long memberId, CompletableFuture<Void> settled) {}
@@ -139,13 +139,13 @@ final class Reconciliation {
       CompletableFuture<Long> settled = raft.readIndex();
       underWay = true;
       var _ =
-          settled.whenComplete(
-              (index, thrown) -> goOn(() -> begin(thrown == null ? index : Long.MAX_VALUE)));
+          settled.whenComplete((index, thrown) ->
+              continueOnTimer(() -> begin(thrown == null ? index : Long.MAX_VALUE)));
     }
   }
 
   /** Continues the change under way. A defect ends it, and the next look starts again. */
-  private void goOn(Runnable step) {
+  private void continueOnTimer(Runnable step) {
     timer.execute(() -> {
       try {
         step.run();
@@ -169,7 +169,7 @@ final class Reconciliation {
     underWay = true;
     var _ =
         proposed.whenComplete((outcome, thrown) ->
-            goOn(() -> {
+            continueOnTimer(() -> {
               underWay = false;
               if (outcome != null) {
                 decided(change, outcome.rejection());
@@ -181,7 +181,7 @@ final class Reconciliation {
     if (rejection == null && change.hasAlone()) {
       toBeAlone = false;
     } else if (rejection != null && change.hasAlone()) {
-      trouble(self, "this process is no member, so it cannot be the only one");
+      warnOnce(self, "this process is no member, so it cannot be the only one");
     }
   }
 
@@ -210,11 +210,11 @@ final class Reconciliation {
       return;
     }
     Step step = steps.get(turn++ % steps.size());
-    var _ = made(step).whenComplete((done, thrown) -> goOn(() -> end(step, thrown)));
+    var _ = submit(step).whenComplete((done, thrown) -> continueOnTimer(() -> end(step, thrown)));
   }
 
   /** Raft rejects an address without a port, which the list may have (CL-5). */
-  private static CompletableFuture<Void> made(Step step) {
+  private static CompletableFuture<Void> submit(Step step) {
     try {
       return step.change.get();
     } catch (IllegalArgumentException e) {
@@ -225,7 +225,7 @@ final class Reconciliation {
   private void end(Step step, @Nullable Throwable thrown) {
     underWay = false;
     if (thrown == null) {
-      troubles.remove(step.memberId);
+      loggedErrors.remove(step.memberId);
       log.atInfo()
           .addKeyValue("member", Long.toHexString(step.memberId))
           .log(
@@ -237,16 +237,16 @@ final class Reconciliation {
               });
       check();
     } else {
-      trouble(
+      warnOnce(
           step.memberId, step.kind.name().toLowerCase(Locale.ROOT) + ": " + thrown.getMessage());
     }
   }
 
-  private void trouble(long memberId, String trouble) {
-    if (!trouble.equals(troubles.put(memberId, trouble))) {
+  private void warnOnce(long memberId, String error) {
+    if (!error.equals(loggedErrors.put(memberId, error))) {
       log.atWarn()
           .addKeyValue("member", Long.toHexString(memberId))
-          .addKeyValue("error", trouble)
+          .addKeyValue("error", error)
           .log("a change of the members is not complete yet; it is tried again");
     }
   }
@@ -284,7 +284,7 @@ final class Reconciliation {
     long id = member.getId();
     List<String> addresses = addresses(member);
     if (addresses.isEmpty()) {
-      trouble(id, "none of its peer URLs has a host and a port, or a socket");
+      warnOnce(id, "none of its peer URLs has a host and a port, or a socket");
       return null;
     }
     if (peer == null) {

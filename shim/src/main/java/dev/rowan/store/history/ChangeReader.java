@@ -167,14 +167,14 @@ final class ChangeReader {
     long[] ids = changes.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
     Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
     Map<Long, BareRow> deleted = deleted(changes, history);
-    HistoryExclusions kept = HistoryExclusions.of(history);
+    HistoryExclusions exclusions = HistoryExclusions.of(history);
     List<HistoryPage.Found> found = new ArrayList<>(changes.size());
     for (Change change : changes) {
       boolean inLog = toRead(change) != 0;
       BareRow content = inLog ? read.next() : change.deleted ? deleted.get(change.id) : change.row;
       boolean gone = inLog && content == null;
       boolean compacted = RowId.revision(change.id) <= view.compactRevision();
-      if (gone && (!compacted || kept.keeps(change.key.toByteArray()))) {
+      if (gone && (!compacted || exclusions.keeps(change.key.toByteArray()))) {
         throw new HistoryRows.GoneException();
       }
       if (!gone || change.deleted) {

@@ -54,13 +54,13 @@ public final class HistoryExpiry {
   private final BooleanSupplier responsible;
   private final PacedJob job;
   private final SteadyClock clock;
-  private final HourlyWarning ofQuota = new HourlyWarning();
-  private final HourlyWarning ofSpace = new HourlyWarning();
-  private final HourlyWarning ofFailure = new HourlyWarning();
-  private final HourlyWarning ofClock = new HourlyWarning();
+  private final HourlyWarning quotaWarning = new HourlyWarning();
+  private final HourlyWarning spaceWarning = new HourlyWarning();
+  private final HourlyWarning failureWarning = new HourlyWarning();
+  private final HourlyWarning clockWarning = new HourlyWarning();
 
   /** Whether the log says that the history gets no more rows. */
-  private boolean saidLeftBehind;
+  private boolean warnedOfLeftBehind;
 
   /** What was due when nothing was left of it. */
   private volatile @Nullable Due done;
@@ -171,8 +171,8 @@ public final class HistoryExpiry {
     History.State state = history.state();
     bytes = state.bytes();
     Instant now = clock.now();
-    boolean over = config == null && bytes == 0;
-    if (over || !responsible.getAsBoolean()) {
+    boolean nothingToExpire = config == null && bytes == 0;
+    if (nothingToExpire || !responsible.getAsBoolean()) {
       return null;
     }
     HistoryConfig limits = config == null ? leftBehind() : config;
@@ -208,7 +208,7 @@ public final class HistoryExpiry {
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];
     boolean wrong = newest > now.plus(History.CLOCKS_DIFFER_MAX).toEpochMilli();
-    if (wrong && ofClock.due()) {
+    if (wrong && clockWarning.due()) {
       log.atWarn()
           .addKeyValue("time", Instant.ofEpochMilli(newest))
           .log("the last changes have times in the future, of a wrong clock: these are forgotten");
@@ -217,8 +217,8 @@ public final class HistoryExpiry {
   }
 
   private HistoryConfig leftBehind() {
-    if (!saidLeftBehind) {
-      saidLeftBehind = true;
+    if (!warnedOfLeftBehind) {
+      warnedOfLeftBehind = true;
       log.warn(
           "the store has a history, but this instance runs without --history-retention: it keeps"
               + " nothing more, and deletes what is there after a day");
@@ -227,7 +227,7 @@ public final class HistoryExpiry {
   }
 
   private void warnOfSpace() {
-    if (ofSpace.due()) {
+    if (spaceWarning.due()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .log("little or no disk space is left: the oldest part of the history goes early");
@@ -235,7 +235,7 @@ public final class HistoryExpiry {
   }
 
   private void warnOfQuota(HistoryConfig limits) {
-    if (ofQuota.due()) {
+    if (quotaWarning.due()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .addKeyValue("quota", limits.quotaBytes())
@@ -246,7 +246,7 @@ public final class HistoryExpiry {
   private void warnOfFailure(Throwable failure) {
     boolean stops =
         failure instanceof EtcdException rejection && rejection.error() == EtcdError.STOPPED;
-    if (!stops && ofFailure.due()) {
+    if (!stops && failureWarning.due()) {
       log.atWarn()
           .addKeyValue("error", failure.getMessage())
           .log("old rows of the history can't be deleted; it is tried again");

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryImage {
   /** Rows that are read at a time, with their values. */
-  private static final int TOGETHER = 64;
+  private static final int ROWS_PER_READ = 64;
 
   /** The time to live of leases that have ended since, whose own isn't known any more. */
   private static final long LEASE_SECONDS = 60;
@@ -48,9 +48,9 @@ public final class HistoryImage {
    * @throws io.grpc.StatusRuntimeException if the moment is before the history's beginning
    */
   public static HistoryImage of(RevisionLog log, Moment at) throws LogException {
-    HistoryStore past = HistoryStore.of(log);
+    HistoryStore historyStore = HistoryStore.of(log);
     KeyIndex index = new KeyIndex();
-    long revision = past.revision(at);
+    long revision = historyStore.revision(at);
     HistoryStore.PageVisitor loading =
         (page, _) -> {
           page.forEach(found -> load(found, index));
@@ -58,10 +58,10 @@ public final class HistoryImage {
         };
     KeysWanted left = KeysWanted.all(KeyRange.all());
     while (left != null) {
-      left = past.page(left, revision, loading);
+      left = historyStore.page(left, revision, loading);
     }
     index.publish(revision, revision, log.head().position());
-    return new HistoryImage(log, past.rows(), index.view());
+    return new HistoryImage(log, historyStore.rows(), index.view());
   }
 
   private static void load(HistoryPage.Found found, KeyIndex index) {
@@ -87,8 +87,8 @@ public final class HistoryImage {
     }
     long[] ids = ids();
     boolean pruned = false;
-    for (int from = 0; from < ids.length; from += TOGETHER) {
-      long[] part = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + TOGETHER));
+    for (int from = 0; from < ids.length; from += ROWS_PER_READ) {
+      long[] part = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + ROWS_PER_READ));
       for (@Nullable LogRow row : rows.wholeOrGone(part)) {
         if (row == null) {
           pruned = true;

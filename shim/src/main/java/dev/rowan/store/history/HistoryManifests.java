@@ -75,7 +75,7 @@ public final class HistoryManifests {
   private int takenKib;
 
   /** Bytes of {@link #dependents} and {@link #related}. */
-  private long notedBytes;
+  private long trackedBytes;
 
   /** An object that its controller may make again, without its value. */
   private record Dependent(HistoryPage.Found row, KubernetesObject object) {}
@@ -225,12 +225,12 @@ public final class HistoryManifests {
       return;
     }
     for (String name : RelatedNames.of(object)) {
-      notedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
+      trackedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
     }
-    if (Manifests.hasMaker(object)) {
+    if (Manifests.isRecreatedByController(object)) {
       manifests.expect(object);
       dependents.add(new Dependent(HistoryPage.Found.put(BareRow.of(row)), object.withoutValue()));
-      notedBytes += DEPENDENT_BYTES;
+      trackedBytes += DEPENDENT_BYTES;
     } else {
       manifests.add(object);
     }
@@ -238,7 +238,7 @@ public final class HistoryManifests {
 
   /** Takes the memory for the objects and for their text, and gives back what is left over. */
   private void takeMemory(long textBytes) {
-    long allBytes = manifests.bytes() + notedBytes;
+    long allBytes = manifests.bytes() + trackedBytes;
     long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
     if (allBytes > bytesMax) {
       throw HistoryRejection.tooMuch(

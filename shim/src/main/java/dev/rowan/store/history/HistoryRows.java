@@ -57,7 +57,7 @@ final class HistoryRows {
       }
     }
     fill(ids, found, log::bareRows);
-    fill(ids, found, this::moved);
+    fill(ids, found, this::readMoved);
     return Arrays.asList(found);
   }
 
@@ -72,11 +72,11 @@ final class HistoryRows {
   }
 
   /** Reads rows that moved since their ids were found. There are few. */
-  private List<@Nullable BareRow> moved(long[] ids) throws LogException {
+  private List<@Nullable BareRow> readMoved(long[] ids) throws LogException {
     List<@Nullable BareRow> rows = new ArrayList<>(ids.length);
     for (int from = 0; from < ids.length; from += MOVED_MAX) {
       int to = Math.min(ids.length, from + MOVED_MAX);
-      for (@Nullable LogRow row : kept(Arrays.copyOfRange(ids, from, to))) {
+      for (@Nullable LogRow row : readFromHistory(Arrays.copyOfRange(ids, from, to))) {
         rows.add(row == null ? null : BareRow.of(row));
       }
     }
@@ -105,11 +105,11 @@ final class HistoryRows {
       }
     }
     fill(ids, found, log::rows);
-    fill(ids, found, this::kept);
+    fill(ids, found, this::readFromHistory);
     return Arrays.asList(found);
   }
 
-  private List<@Nullable LogRow> kept(long[] ids) throws LogException {
+  private List<@Nullable LogRow> readFromHistory(long[] ids) throws LogException {
     History history = log.history();
     return history == null ? Arrays.asList(new @Nullable LogRow[ids.length]) : history.rows(ids);
   }

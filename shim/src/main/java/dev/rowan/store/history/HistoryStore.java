@@ -52,7 +52,7 @@ public final class HistoryStore {
   private volatile KeyIndex index;
 
   /** The log from which to read the index again; null if a server keeps the index current. */
-  private final @Nullable RevisionLog unserved;
+  private final @Nullable RevisionLog reloadFrom;
 
   private final HistoryRows rows;
   private final Moments moments;
@@ -84,11 +84,11 @@ public final class HistoryStore {
       ValueCache values,
       @Nullable HistoryConfig config,
       MemoryBudget memory,
-      @Nullable RevisionLog unserved) {
+      @Nullable RevisionLog reloadFrom) {
     this.manifestBytesMax = memory.manifestBytes();
     this.manifestMemory = new Semaphore(Math.toIntExact(manifestBytesMax >> 10));
     this.index = index;
-    this.unserved = unserved;
+    this.reloadFrom = reloadFrom;
     this.rows = new HistoryRows(log, values);
     this.moments = new Moments(log, config);
     this.states = new StateReader(log, rows);
@@ -150,8 +150,8 @@ public final class HistoryStore {
         if (attempt == ATTEMPTS_MAX) {
           throw EtcdError.COMPACTED.exception();
         }
-        if (unserved != null) {
-          index = index(unserved);
+        if (reloadFrom != null) {
+          index = index(reloadFrom);
         }
       }
     }
@@ -166,7 +166,7 @@ public final class HistoryStore {
       long revision = moments.revision(request.getAt(), view);
       HistoryPage found = states.read(view, revision, wanted, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
-      requireKept(revision, wanted, found, view);
+      requireRetained(revision, wanted, found, view);
       long oldest = moments.oldest(view);
       long[] times = times(rows, revision, oldest);
       HistoryRangeResponse.Builder response =
@@ -183,14 +183,14 @@ public final class HistoryStore {
    * Rejects an answer that may lack rows. A key's own change is all that the key was at that
    * revision, however old it is.
    */
-  private void requireKept(long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view)
-      throws LogException {
+  private void requireRetained(
+      long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view) throws LogException {
     boolean itself =
         wanted.range().single()
             && !found.rows().isEmpty()
             && found.rows().getFirst().revision() == revision;
     if (!itself) {
-      moments.requireKept(revision, wanted.range(), view);
+      moments.requireRetained(revision, wanted.range(), view);
     }
   }
 
@@ -261,7 +261,7 @@ public final class HistoryStore {
   private void requireAllSince(long since, KeysWanted wanted, KeyIndexView view)
       throws LogException {
     if (since > 0) {
-      moments.requireKept(since, wanted.range(), view);
+      moments.requireRetained(since, wanted.range(), view);
     }
   }
 
@@ -319,7 +319,7 @@ public final class HistoryStore {
             view -> {
               HistoryPage found = states.read(view, revision, wanted, ROWS_MAX, SEARCH_MAX);
               HistoryPage page = found.first(visitor.take(found.rows(), view));
-              requireKept(revision, wanted, page, view);
+              requireRetained(revision, wanted, page, view);
               return Optional.ofNullable(page.last());
             })
         .map(last -> wanted.startingAt(last.nextKey()))

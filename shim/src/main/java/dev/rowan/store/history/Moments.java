@@ -165,7 +165,7 @@ final class Moments {
    * Rejects a revision whose rows may be deleted. Call it after these are read, because the oldest
    * ones are deleted meanwhile.
    */
-  void requireKept(long revision, KeyRange range, KeyIndexView view) throws LogException {
+  void requireRetained(long revision, KeyRange range, KeyIndexView view) throws LogException {
     if (revision >= view.compactRevision()) {
       return;
     }

@@ -58,8 +58,9 @@ final class StateReader {
     TimeLimit time = TimeLimit.of(search);
     boolean compacted = revision < view.compactRevision();
     History history = compacted ? log.history() : null;
-    Predicate<byte[]> kept = compacted ? HistoryExclusions.of(history)::keeps : _ -> true;
-    Predicate<byte[]> filter = wanted.range().single() ? wanted::passes : kept.and(wanted::passes);
+    Predicate<byte[]> retained = compacted ? HistoryExclusions.of(history)::keeps : _ -> true;
+    Predicate<byte[]> filter =
+        wanted.range().single() ? wanted::passes : retained.and(wanted::passes);
     List<KeyRow> found = new ArrayList<>();
     ByteString from = wanted.from();
     History.Place last;
@@ -82,7 +83,7 @@ final class StateReader {
       found.addAll(merged);
       from = last == null ? from : last.nextKey();
     } while (last != null && found.size() < rowsMax && !time.over());
-    return new HistoryPage(complete(found, kept), last);
+    return new HistoryPage(complete(found, retained), last);
   }
 
   private static List<KeyRow> indexed(
@@ -126,7 +127,7 @@ final class StateReader {
     return ByteString.unsignedLexicographicalComparator().compare(a, b);
   }
 
-  private List<HistoryPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> kept)
+  private List<HistoryPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> retained)
       throws LogException, HistoryRows.GoneException {
     long[] ids =
         keyRows.stream().filter(keyRow -> keyRow.row == null).mapToLong(KeyRow::id).toArray();
@@ -136,7 +137,7 @@ final class StateReader {
       BareRow row = keyRow.row == null ? indexed.next() : keyRow.row;
       if (row != null) {
         found.add(HistoryPage.Found.put(row));
-      } else if (kept.test(keyRow.key.toByteArray())) {
+      } else if (retained.test(keyRow.key.toByteArray())) {
         throw new HistoryRows.GoneException();
       }
     }

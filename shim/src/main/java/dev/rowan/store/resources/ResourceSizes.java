@@ -126,12 +126,12 @@ public final class ResourceSizes {
       workedNanos = 0; // a timeout says nothing about the work
       countedPosition = NONE;
     }
-    rest();
+    endCount();
     return null;
   }
 
   /** Ends a count, also one that failed. */
-  private void rest() {
+  private void endCount() {
     dueNanos = System.nanoTime() + restNanos(revisionLog.readsValuesForLengths(), workedNanos);
     totals = new HashMap<>();
     next = ByteString.EMPTY;

@@ -18,7 +18,7 @@ public final class ResourceWrites {
   public static final Duration PERIOD = Duration.ofSeconds(10);
 
   /** Notes of a minute. */
-  private static final int NOTES = 6;
+  private static final int SAMPLES = 6;
 
   /** Parts that are counted at most, of about 200 bytes each. */
   private static final int PARTS_MAX = 10_000;
@@ -28,7 +28,7 @@ public final class ResourceWrites {
   /** The changes of one part. */
   static final class Count {
     private final AtomicLong writes = new AtomicLong();
-    private final long[] notes = new long[NOTES];
+    private final long[] samples = new long[SAMPLES];
     private int next;
 
     /** Changes so far. */
@@ -38,12 +38,12 @@ public final class ResourceWrites {
 
     /** Changes a second, over the last minute. */
     synchronized double rate() {
-      return (writes.get() - notes[next]) / (double) (NOTES * PERIOD.toSeconds());
+      return (writes.get() - samples[next]) / (double) (SAMPLES * PERIOD.toSeconds());
     }
 
-    private synchronized void note() {
-      notes[next] = writes.get();
-      next = (next + 1) % NOTES;
+    private synchronized void sample() {
+      samples[next] = writes.get();
+      next = (next + 1) % SAMPLES;
     }
   }
 
@@ -65,8 +65,8 @@ public final class ResourceWrites {
   }
 
   /** Notes the counts, once a {@link #PERIOD}. */
-  public void note() {
-    parts.values().forEach(Count::note);
+  public void sample() {
+    parts.values().forEach(Count::sample);
   }
 
   void forEach(BiConsumer<ByteString, Count> visitor) {

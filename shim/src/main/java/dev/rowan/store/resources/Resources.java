@@ -117,6 +117,6 @@ public final class Resources {
   /** Starts to count in the background. */
   public void start(Threads threads) {
     threads.every(ResourceSizes.PERIOD, sizes::check);
-    threads.every(ResourceWrites.PERIOD, writes::note);
+    threads.every(ResourceWrites.PERIOD, writes::sample);
   }
 }
