@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The container image: a distribution in /opt/rowan, the C library, etcdctl and etcdutl, and one
- * static program. As /bin/rowan, /bin/etcd and /bin/kine, that program starts the server. It is
- * also /bin/sh and the few commands that scripts need.
+ * The container image. It contains a distribution in /opt/rowan, the C library, etcdctl, etcdutl
+ * and one static program. That program starts the server when it is called as /bin/rowan, /bin/etcd
+ * or /bin/kine. It also provides /bin/sh and the few commands that scripts need.
  *
  * @param work a folder for temporary files
  */
 record Image(Distribution distribution, Path work) {
   private static final String HOME = "opt/rowan";
 
-  /** The user id that images without an operating system commonly use. */
+  /** The usual user id of distroless images. */
   private static final int USER = 65532;
 
   /** Names of the static program, other than sh. */
@@ -53,7 +53,7 @@ record Image(Distribution distribution, Path work) {
       entries.add(Entry.Folder.of(folder));
     }
     entries.add(new Entry.Folder("tmp", 01777, Entry.ROOT));
-    // A new volume gets the owner of the folder at which it is mounted.
+    // A new volume inherits the owner of its mount point.
     entries.add(Entry.Folder.of("bitnami"));
     for (String data : List.of("var/lib/rowan", "var/lib/etcd", "bitnami/etcd", "db")) {
       entries.add(new Entry.Folder(data, 0755, USER));
@@ -105,7 +105,7 @@ record Image(Distribution distribution, Path work) {
             "build",
             "-trimpath",
             "-buildvcs=false",
-            // As in the tests' builds, which share Go's cache with this one.
+            // The tests use the same flag, so both builds share Go's cache.
             "-gcflags=all=-dwarf=0",
             "-ldflags=-s -w -buildid=",
             "-o",
@@ -114,7 +114,9 @@ record Image(Distribution distribution, Path work) {
     return program;
   }
 
-  /** Licences and notices of the programs' libraries, with a list that includes the C library. */
+  /**
+   * The licences and notices of the programs' libraries, and an SBOM that also lists the C library.
+   */
   private static List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
       throws IOException, InterruptedException {
     List<Entry> entries = new ArrayList<>();

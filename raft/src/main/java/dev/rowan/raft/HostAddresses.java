@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses among the addresses of a host name. Its methods wait, also for the name server. */
+/** Chooses among the addresses of a host name. The methods block, also on DNS lookups. */
 public final class HostAddresses {
   /** Head start of each address before the next one is tried too, as in RFC 8305. */
   private static final Duration HEAD_START = Duration.ofMillis(100);
@@ -45,8 +45,8 @@ public final class HostAddresses {
   }
 
   /**
-   * The first of several addresses that accepts a connection. If none does, one that didn't reject,
-   * so that the caller is rejected only if no address has a listener.
+   * The first of several addresses that accepts a connection. If none accepts, returns an address
+   * that didn't refuse. So the caller's connection is refused only if no address has a listener.
    */
   static InetSocketAddress answering(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {
@@ -87,7 +87,7 @@ public final class HostAddresses {
     }
   }
 
-  /** Waits until an address accepts; null if all fail or the time is over. */
+  /** Waits until an address accepts; null if all fail or the deadline passes. */
   private static @Nullable InetSocketAddress accepted(
       Selector selector, List<InetSocketAddress> silent, long endNanos) throws IOException {
     while (!silent.isEmpty()) {

@@ -1,11 +1,11 @@
 package dev.rowan.raft;
 
-/** Gets each change of the leader on the Raft thread, in order. May miss short terms. */
+/** Receives each change of the leader on the Raft thread, in order. May miss short terms. */
 @FunctionalInterface
 public interface LeadershipListener {
 
   /**
-   * Reports another leader or another term.
+   * Reports a new leader or a new term.
    *
    * @param leaderId 0 while no leader is known
    */

@@ -1,7 +1,7 @@
 package dev.rowan.raft;
 
 /**
- * A position in the log. Indexes begin at 0 and have no gaps. Terms never go down along the log.
+ * A position in the log. Indexes begin at 0 and have no gaps. Terms never decrease along the log.
  *
  * @param term number of the election whose leader wrote the entry
  */

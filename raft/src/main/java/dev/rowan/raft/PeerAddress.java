@@ -7,14 +7,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One way to a member.
+ * One address of a member.
  *
  * @param place host:port, with an IPv6 host in brackets, or {@link #UNIX} and a socket's path.
  *     Raft's set of members holds only this part
  * @param secure whether connections use TLS
  */
 public record PeerAddress(String place, boolean secure) {
-  /** Begins the place of a unix socket. No host has a slash. */
+  /** The prefix of the place of a unix socket. No host has a slash. */
   public static final String UNIX = "unix://";
 
   private static final int PORT_MAX = 65_535;
@@ -29,7 +29,7 @@ public record PeerAddress(String place, boolean secure) {
   /**
    * Parses a place. The host is looked up at each connection, not here.
    *
-   * @throws IllegalArgumentException if the text is no place
+   * @throws IllegalArgumentException if the text isn't a place
    */
   public static SocketAddress parse(String place) {
     if (place.startsWith(UNIX) && place.length() > UNIX.length()) {

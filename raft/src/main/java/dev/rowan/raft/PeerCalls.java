@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The application's answers to other members. Called from the return of {@link RaftMembers#open}
- * on, by threads that Raft doesn't need; must not wait.
+ * The application's handlers for other members' calls. Calls begin once {@code RaftMembers.open}
+ * returns. They run on threads that Raft doesn't need, and must not block.
  */
 public interface PeerCalls {
 
@@ -13,12 +13,12 @@ public interface PeerCalls {
   int DESCRIPTION_BYTES_MAX = 64 << 10;
 
   /**
-   * Carries out a {@link RaftMember#call} of another member. Calls of one member come in the order
-   * in which they were sent, and may be answered in any order. If the future fails, the caller gets
+   * Executes a {@link RaftMember#call} of another member. Calls of one member come in the order in
+   * which they were sent, and may be answered in any order. If the future fails, the caller gets
    * {@link RaftException.UnknownOutcome}.
    */
   CompletableFuture<ByteString> call(long from, ByteString request);
 
-  /** The description for {@link RaftMembers#discover}. */
+  /** The description for {@code RaftMembers.discover}. */
   ByteString describe();
 }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All addresses of the members, which the application knows. Raft's own set has one place for each
- * member, and doesn't say whether it needs TLS. Any thread.
+ * All addresses of the members, as the application knows them. Raft's own set has one place for
+ * each member, and doesn't say whether it needs TLS. Any thread.
  */
 public final class PeerDirectory {
   private final List<List<PeerAddress>> expected;
@@ -40,8 +40,7 @@ public final class PeerDirectory {
   /**
    * The addresses of a member, the preferred one first. Never empty.
    *
-   * @param place from Raft's set. If nothing else is known of it, it needs TLS as soon as any
-   *     member does
+   * @param place from Raft's set. An unlisted place needs TLS as soon as any member does
    * @param listensSecurely whether this member accepts TLS
    */
   public List<PeerAddress> addresses(long peerId, String place, boolean listensSecurely) {

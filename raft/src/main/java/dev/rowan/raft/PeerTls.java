@@ -23,7 +23,7 @@ public interface PeerTls {
     return true;
   }
 
-  /** Reports a member's address. A certificate for its host may then be taken for a member's. */
+  /** Reports a member's address. A certificate for its host may then count as a member's. */
   default void expect(String address) {}
 
   /** Reports a handshake with a host that failed, on either side. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * How to open a member.
  *
  * @param memberId not 0; one of {@code peers} if these are given
- * @param folder of the log; made if it is missing
+ * @param folder of the log; created if it is missing
  * @param listeners for the other members; at least one
  * @param peers the first members of a new cluster, the same on all of them; empty for a member that
  *     joins. Ignored once the folder has a log
@@ -67,7 +67,7 @@ public record RaftConfig(
     }
   }
 
-  /** Of a quorum whose members have one address each, and all use TLS if {@code tls} is set. */
+  /** Configures a quorum whose members have one address each. All use TLS if {@code tls} is set. */
   public RaftConfig(
       long clusterId,
       long memberId,

@@ -51,7 +51,7 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** Nothing was done, and nothing will be. The same may be asked again. */
+  /** Nothing was done, and nothing will be. The request may be retried. */
   public abstract static sealed class NotDone extends RaftException {
     private NotDone(String message) {
       super(message);
@@ -79,7 +79,7 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** The entry or the call may have been carried out, or may be yet; at most once. */
+  /** The entry or the call may have been executed, or may still be, but at most once. */
   public static final class UnknownOutcome extends RaftException {
     public UnknownOutcome(String message) {
       super(message);
@@ -100,7 +100,7 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** No leader could be asked within the time. */
+  /** No leader answered before the timeout. */
   public static final class NoLeader extends RaftException {
     public NoLeader(String message) {
       super(message);

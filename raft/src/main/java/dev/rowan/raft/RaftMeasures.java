@@ -20,7 +20,7 @@ public final class RaftMeasures {
 
   public RaftMeasures() {}
 
-  /** Gets each duration, on threads that may not wait. */
+  /** Receives each duration, on threads that must not block. */
   public interface Observer {
     /** An fsync of the log. */
     void synced(long nanos);
@@ -32,7 +32,7 @@ public final class RaftMeasures {
      * A snapshot that was received and is on the disk.
      *
      * @param nanos since the request
-     * @param syncNanos of these, for the fsync
+     * @param syncNanos the part of {@code nanos} that the fsync took
      */
     void received(long nanos, long syncNanos);
   }
@@ -168,7 +168,7 @@ public final class RaftMeasures {
     return observer;
   }
 
-  /** Sets who gets the durations. */
+  /** Sets the observer of the durations. */
   public void setObserver(Observer to) {
     observer = to;
   }
@@ -178,7 +178,7 @@ public final class RaftMeasures {
     return Map.copyOf(peers);
   }
 
-  /** Read indexes that no leader gave in time. */
+  /** Read indexes that timed out. */
   public long readsFailed() {
     return readsFailed.sum();
   }

@@ -40,8 +40,8 @@ public interface RaftMember extends AutoCloseable {
   CompletableFuture<LogPosition> propose(ByteString entry);
 
   /**
-   * Asks the leader for the index that this member must have applied before it may answer a read.
-   * Then the read sees every entry that was acknowledged before this call.
+   * Requests from the leader the index that this member must have applied before it may answer a
+   * read. Then the read sees every entry that was acknowledged before this call.
    *
    * <p>Fails with {@link RaftException.NoLeader}, {@link RaftException.Busy} or {@link
    * RaftException.Stopped}. Each call costs a round trip to the leader and one from there to the
@@ -54,7 +54,7 @@ public interface RaftMember extends AutoCloseable {
    * in any order.
    *
    * <p>Fails with {@link RaftException.NotSent}, {@link RaftException.Busy} or {@link
-   * RaftException.Stopped} if the call was not carried out and never will be, and with {@link
+   * RaftException.Stopped} if the call was not executed and never will be, and with {@link
    * RaftException.UnknownOutcome} if that isn't known. {@link RaftConfig.Limits} limits the calls
    * under way.
    *
@@ -84,7 +84,7 @@ public interface RaftMember extends AutoCloseable {
   RaftMeasures measures();
 
   /**
-   * Hands leadership over to another voter. Fails with {@link RaftException.ChangeRejected} if this
+   * Transfers leadership to another voter. Fails with {@link RaftException.ChangeRejected} if this
    * member doesn't lead or the other has no vote, and with {@link RaftException.UnknownOutcome} if
    * the other doesn't lead in time.
    */
@@ -101,10 +101,13 @@ public interface RaftMember extends AutoCloseable {
   /** Like {@link #addVoter}, without a vote. */
   CompletableFuture<Void> addLearner(long peerId, String address);
 
-  /** Gives a learner a vote. Check its {@link #progress} before: it may be far behind. */
+  /** Gives a learner a vote. Check its {@link #progress} first: it may be far behind. */
   CompletableFuture<Void> promote(long peerId);
 
-  /** Removes a member, which may be this one. It finds out and stops. Never use its id again. */
+  /**
+   * Removes a member, which may be this one. The member detects its removal and stops. Never use
+   * its id again.
+   */
   CompletableFuture<Void> remove(long peerId);
 
   /** Changes the address at which the others reach a member. */

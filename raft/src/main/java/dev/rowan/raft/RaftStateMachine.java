@@ -34,8 +34,8 @@ public interface RaftStateMachine {
   void apply(LogPosition position, ByteString entry) throws IOException;
 
   /**
-   * Stores what was applied. Called a moment after entries were applied, so that several take one
-   * transaction and nobody waits for it.
+   * Stores the applied entries. Called shortly after they were applied, so that several share one
+   * transaction and no client waits for it.
    */
   default void store() throws IOException {}
 

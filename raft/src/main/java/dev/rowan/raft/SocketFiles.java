@@ -14,7 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after the files of unix sockets on which this process listens. */
+/** Manages the files of unix sockets on which this process listens. */
 public final class SocketFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SocketFiles.class);
 
@@ -44,7 +44,7 @@ public final class SocketFiles {
     }
   }
 
-  /** Java's own attributes don't tell a socket from a pipe or a device. */
+  /** Java's own attributes don't distinguish a socket from a pipe or a device. */
   private static boolean isSocket(Path path) throws IOException {
     int mode = (Integer) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
     return (mode & FILE_TYPE) == SOCKET;

@@ -1,5 +1,5 @@
 /**
- * One order of entries among several members, by Apache Ratis. Entries are bytes without meaning
+ * Agrees on one order of entries among several members, with Apache Ratis. Entries are opaque bytes
  * here.
  *
  * <pre>{@code
@@ -28,7 +28,7 @@
  *
  * <p><b>At most once.</b> A proposal is appended once. So once an entry of a later term is applied,
  * every open proposal of an earlier one is known to be lost, and the application may propose it
- * again. If that isn't known when the time is over, the outcome is reported as unknown.
+ * again. If that isn't known at the timeout, the outcome is reported as unknown.
  *
  * <p><b>Durability.</b> An entry is acknowledged when a majority has it on disk, in the log. After
  * a crash the state machine may lack entries since the last {@link
@@ -41,14 +41,16 @@
  * {@link dev.rowan.raft.RaftStateMachine#snapshot} writes a file while entries are being applied.
  * Here {@link dev.rowan.raft.RaftStateMachine#install} replaces the state between two entries.
  *
- * <p><b>Calls.</b> Members also exchange messages that don't belong into the log: {@link
+ * <p><b>Calls.</b> Members also exchange messages that don't belong in the log: {@link
  * dev.rowan.raft.RaftMember#call}. A call is sent once the other member has confirmed its identity.
- * A call that fails before was not carried out; after a later failure that isn't known.
+ * A call that fails before the confirmation was not executed. After a later failure, the outcome is
+ * unknown.
  *
  * <p><b>Older versions.</b> Members of version 0.1 can belong to the same quorum. As followers they
- * stream proposals to the leader, which takes them ({@code ProposalStreams}).
+ * stream proposals to the leader, which accepts them ({@code ProposalStreams}).
  *
- * <p><b>Threads.</b> {@code PeerThreads} makes ours. Ratis names its own after the member's id.
+ * <p><b>Threads.</b> {@code PeerThreads} creates this module's threads. Ratis names its own after
+ * the member's id.
  */
 @NullMarked
 package dev.rowan.raft;

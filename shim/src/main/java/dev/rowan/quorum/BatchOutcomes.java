@@ -5,9 +5,9 @@ import dev.rowan.dialects.Head;
 import dev.rowan.raft.LogPosition;
 import java.io.IOException;
 
-/** Remembers the tokens of the newest batches, to tell whether a batch was appended. */
+/** Remembers the tokens of the newest batches, to determine whether a batch was appended. */
 final class BatchOutcomes {
-  /** Number of remembered tokens: more than batches are applied while a proposal is open. */
+  /** Number of remembered tokens. Fewer batches are applied while one proposal is open. */
   private static final int TOKENS = 1 << 16;
 
   /** By position. */
@@ -30,13 +30,13 @@ final class BatchOutcomes {
     rememberedFrom = head.position() + 1;
   }
 
-  /** A batch has moved the head. */
+  /** Records that a batch has moved the head. */
   void appended(Head now) {
     head = now;
     tokens[(int) (now.position() % TOKENS)] = now.token();
   }
 
-  /** Another member's state has replaced this one's. */
+  /** Records that another member's state has replaced this member's. */
   void replaced(Head now) {
     head = now;
     rememberedFrom = now.position() + 1;

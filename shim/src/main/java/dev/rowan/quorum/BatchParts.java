@@ -7,11 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the entries of a batch that takes several. It collects one batch at a time: the first
- * entry of another batch drops the collected ones, and so does every append, because the batch
- * expected the head before it. So nothing is appended between the entries of a batch that is
- * appended in the end, and a member that stops in between gets them all again. Used by the applier
- * thread.
+ * Reassembles a batch that spans several entries, one batch at a time. The first entry of another
+ * batch drops the collected entries. Every append drops them too, because their batch expected the
+ * previous head. So no append falls between the entries of a successful batch, and a member that
+ * stops in between replays them all. Used by the applier thread.
  */
 final class BatchParts {
   private final List<dev.rowan.proto.rowanpb.Batch> parts = new ArrayList<>();

@@ -14,12 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a member joins its quorum: by its data if it has any, otherwise by its flags and by
- * the answers of members that run. Waits for these answers.
+ * Decides how a member joins its quorum. A member with data follows its data. Otherwise its flags
+ * and the responses of running members decide. Blocks on those responses.
  *
  * <p>A member that lost its data must not come back under the same id, because it could vote twice
  * in a term. So a member with an empty folder is rejected if the others know that it has run
- * before. That only works while one of them runs.
+ * before. That check works only while another member runs.
  */
 public final class Bootstrap {
   private final QuorumConfig config;
@@ -32,18 +32,18 @@ public final class Bootstrap {
     this.asking = asking;
   }
 
-  /** Asks the member at an address for the list of members. */
+  /** Queries the member at an address for the member list. */
   @FunctionalInterface
   public interface Asking {
     /**
-     * Asks once.
+     * Queries once.
      *
      * @return null if there is no answer
      * @throws StartException if the process must stop
      */
     @Nullable Answer ask(PeerAddress address) throws StartException, InterruptedException;
 
-    /** Asks at one address after the other, and returns the first answer. */
+    /** Queries one address after the other, and returns the first answer. */
     default @Nullable Answer askAny(List<PeerAddress> addresses)
         throws StartException, InterruptedException {
       for (PeerAddress address : addresses) {
@@ -56,9 +56,9 @@ public final class Bootstrap {
     }
 
     /**
-     * Waits a moment before all members are asked again.
+     * Waits a moment before all members are queried again.
      *
-     * @return false, at once, if they had enough time to answer
+     * @return false, without waiting, if the members have had enough time to answer
      * @throws StartException if the process must stop
      */
     default boolean again() throws StartException, InterruptedException {
@@ -93,8 +93,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Rejects --force-new-cluster if the others removed this member, or if one of them still runs:
-   * the flag would remove that member, whose data may be newer.
+   * Rejects --force-new-cluster if the others removed this member, or if another member still runs.
+   * The flag would remove that member, although its data may be newer.
    *
    * @param stored this member's list of members
    * @throws StartException naming the member that runs
@@ -197,7 +197,7 @@ public final class Bootstrap {
     return null;
   }
 
-  /** Returns the first answer. All members that run have the same list in the end. */
+  /** Returns the first answer. All running members eventually have the same list. */
   private @Nullable Answer ask() throws StartException, InterruptedException {
     for (Member other : config.others()) {
       Answer answer = asking.askAny(other.addresses());

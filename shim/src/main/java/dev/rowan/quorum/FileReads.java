@@ -47,7 +47,7 @@ final class FileReads {
     return read(Long.MAX_VALUE, read);
   }
 
-  /** Does the same for a read that needs batches up to a revision only. */
+  /** Like {@link #read(Read)}, for a read that needs only the batches up to a revision. */
   <T> T read(long revision, Read<T> read) throws LogException {
     while (true) {
       try {
@@ -58,7 +58,7 @@ final class FileReads {
     }
   }
 
-  /** Reads once: a visitor has seen a part if the file was replaced. */
+  /** Reads without a retry, because a visitor may have seen a part of the replaced file. */
   <T> T readOnce(Read<T> read) throws LogException {
     try {
       return attempt(Long.MAX_VALUE, read);

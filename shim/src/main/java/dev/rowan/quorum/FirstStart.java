@@ -32,7 +32,7 @@ final class FirstStart {
   private final Path file;
   private final Bootstrap.Asking asking;
 
-  /** Whether this start has made a member of a single server. */
+  /** Whether this start has converted a single server into a member. */
   private boolean grown;
 
   /**
@@ -72,7 +72,7 @@ final class FirstStart {
     }
   }
 
-  /** Makes a single server's store what it was, if this start has not used it. */
+  /** Converts the member back into a single server, unless this start has used the store. */
   void undo() {
     try {
       if (grown) {

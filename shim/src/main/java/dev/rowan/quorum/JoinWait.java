@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits at a start until there is a leader and this member has everything that was acknowledged
- * before. Ends early if the member was removed, cannot continue, or must stop. Used by one thread.
+ * Waits at startup until there is a leader and this member has applied every write that was
+ * acknowledged before. Ends early if the member was removed, cannot continue, or must stop. Used by
+ * one thread.
  */
 final class JoinWait {
   private static final Logger LOG = LoggerFactory.getLogger(JoinWait.class);
@@ -25,7 +26,7 @@ final class JoinWait {
   private final Bootstrap.Asking asking;
 
   /**
-   * @param asking asks another member for the list of members
+   * @param asking queries another member for the member list
    */
   JoinWait(QuorumLog log, RaftConfig raft, Bootstrap.Asking asking) {
     this.log = log;
@@ -81,9 +82,9 @@ final class JoinWait {
   }
 
   /**
-   * Asks the others whether they removed this member, if Raft's newest set of members lacks it.
-   * Raft itself asks only while that set has this member. The check comes after a wait, because
-   * this member's vote may be needed until the others have a leader.
+   * Checks with the other members whether they removed this one, if Raft's newest set of members
+   * lacks it. Raft runs its own check only while that set includes this member. Call it after a
+   * wait, because the others may need this member's vote to elect a leader.
    */
   private void checkNotRemoved() throws StartException, InterruptedException {
     long self = raft.memberId();

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands leadership over before this member stops, to the connected voter with the longest log. Used
+ * Transfers leadership to the connected voter with the longest log before this member stops. Used
  * by one thread.
  */
 final class LeadershipTransfer {

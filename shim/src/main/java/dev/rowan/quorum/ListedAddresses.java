@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Gives Raft's connections the peer URLs of the member list. Runs on the applier thread. */
+/** Passes the member list's peer URLs to Raft's connections. Runs on the applier thread. */
 final class ListedAddresses {
   private ListedAddresses() {}
 
@@ -26,7 +26,7 @@ final class ListedAddresses {
           member.getId(),
           PeerUrl.listed(member.getPeerUrlsList()).stream().map(PeerUrl::dialled).toList());
     }
-    // A member that joins first applies old lists. Its flags are newer than these.
+    // A joining member replays old lists first. Its flags are newer than those lists.
     if (!addresses.containsKey(raft.memberId())) {
       return;
     }

@@ -20,21 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks members of a cluster over the network for the list of members. Ends when the process is
- * asked to stop. Used by one thread, which waits.
+ * Queries a cluster's members over the network for the member list. Gives up when the process must
+ * stop. Used by one thread, which blocks.
  */
 final class MemberDiscovery implements Bootstrap.Asking {
   private static final Logger LOG = LoggerFactory.getLogger(MemberDiscovery.class);
 
   /**
-   * Time that a member has to answer after it accepted the connection: etcd's. A busy member may
-   * take seconds, and without its answer a member that lost its log would start again and could
-   * vote twice. Members that start together don't wait: a member that doesn't listen yet rejects
-   * the connection, and a member that is starting answers so at once.
+   * Timeout for an answer after a member has accepted the connection. etcd's value. A busy member
+   * may take seconds. Without its answer, a member that lost its log would start again and could
+   * vote twice. Members that start together don't wait this long: a member either refuses the
+   * connection or replies at once that it is starting.
    */
   static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 
-  /** Pause before all members are asked again. */
+  /** Pause before all members are queried again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final @Nullable PeerTls tls;

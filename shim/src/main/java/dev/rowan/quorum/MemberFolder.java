@@ -15,10 +15,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the folder of a member's log says about the member. It counts more than the flags.
+ * The member's identity as stored in its log folder. It overrides the flags.
  *
  * @param identity null if the folder has no member yet
- * @param begun whether the member has begun a log. A restored one hasn't until it starts
+ * @param begun whether the member has begun a log. False for a restored member until it starts
  * @param first the members with which the cluster begins; they count until the log has members.
  *     Empty if this member joined later, or if an earlier version of Rowan wrote the folder
  */
@@ -54,13 +54,13 @@ public record MemberFolder(
     }
   }
 
-  /** Stores an identity and the first members, durably. Returns the folder as it is then. */
+  /** Stores an identity and the first members, durably. Returns the updated folder. */
   MemberFolder give(MemberIdentity to, List<Member> members) throws IOException {
     RaftMembers.give(path, to, new Beginning(begun, text(members)));
     return new MemberFolder(path, to, begun, members);
   }
 
-  /** Takes {@link #give} back, unless the member has written anything else. */
+  /** Undoes {@link #give}, unless the member has written anything else. */
   void release() throws IOException {
     RaftMembers.release(path);
   }

@@ -65,7 +65,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
   /**
    * Reads a URL of the member list, which may have more parts or be no URL at all (CL-5).
    *
-   * @return null if nobody can dial it
+   * @return null if it can't be dialled
    */
   public static @Nullable PeerUrl listed(String text) {
     String stripped = text.strip();
@@ -78,7 +78,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
     return url == null || url.port == 0 ? null : url;
   }
 
-  /** The URLs of a member of the list that can be dialled. */
+  /** The URLs of a listed member that can be dialled. */
   static List<PeerUrl> listed(List<String> texts) {
     return texts.stream()
         .<PeerUrl>mapMulti((text, urls) -> {
@@ -99,7 +99,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
     return new PeerAddress(address(), secure);
   }
 
-  /** Waits for the name server. */
+  /** Blocks on a DNS lookup. */
   RaftConfig.Listener listener() {
     return new RaftConfig.Listener(
         port < 0

@@ -70,8 +70,8 @@ public final class Quorum {
   }
 
   /**
-   * Joins the quorum. Waits until there is a leader and this member has everything that was
-   * acknowledged before.
+   * Joins the quorum. Waits until there is a leader and this member has applied every write that
+   * was acknowledged before.
    *
    * @param file of this member's data
    * @param stopAsked completed when the process must stop
@@ -146,8 +146,9 @@ public final class Quorum {
   }
 
   /**
-   * The first members of the list if the cluster has none yet: those in the folder, those of
-   * --initial-cluster if this is one of them, or this member alone with --force-new-cluster.
+   * The initial members, for a cluster that has none yet. With --force-new-cluster, that is this
+   * member alone. Otherwise they come from the folder, or from --initial-cluster if that flag
+   * includes this member.
    */
   private static List<Member> first(QuorumConfig config, RaftConfig raft, MemberFolder folder) {
     QuorumConfig.Member stored = folder.first(raft.memberId());
@@ -181,7 +182,8 @@ public final class Quorum {
   }
 
   /**
-   * Reports once if this member ends by itself, on a thread that may not wait.
+   * Registers the handlers for a stop that this member decides itself. One of them runs once, on a
+   * thread that must not block.
    *
    * @param removed runs if the others removed this member. The server must stop
    * @param failed gets a {@link MemberFailure} if this member can't continue
@@ -206,16 +208,16 @@ public final class Quorum {
   }
 
   /**
-   * Hands leadership over if this member leads, so that its stop costs no election. Then waits for
-   * the answers to requests that other members forwarded here. Each takes at most three election
-   * timeouts.
+   * Transfers leadership if this member leads, so that its stop causes no election. Then waits
+   * until the requests that other members forwarded here are answered. Each wait takes at most
+   * three election timeouts.
    */
   public void handOver() throws InterruptedException {
     new LeadershipTransfer(log.member(), raft.timing().election(), relay::settled).make();
   }
 
   /**
-   * Makes the member list and its services. Called once.
+   * Creates the member list and its services. Called once.
    *
    * @param clientUrls where clients reach this member; may change, so it is called periodically
    * @param timer a thread that never waits
@@ -252,7 +254,7 @@ public final class Quorum {
         .orElse(config.name());
   }
 
-  /** Starts to forward commands to the leader, and to take them from other members. */
+  /** Starts to forward commands to the leader, and to accept them from other members. */
   void serve(Sequencer sequencer, Identity identity, Duration requestTimeout) {
     relay.serve(sequencer, identity, carrier(PeerExchange.Kind.COMMANDS), requestTimeout);
   }

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checked flags of a quorum's member, which are etcd's. Immutable.
+ * The validated flags of a quorum's member. They are the same as etcd's. Immutable.
  *
  * <p>To start the member, call {@link #openTls} and then {@link Bootstrap#raft}.
  *
@@ -94,7 +94,7 @@ public record QuorumConfig(
     return members.stream().filter(member -> member.name().equals(name)).findFirst().orElseThrow();
   }
 
-  /** The other members. A member that joins may ask each of them for the list of members. */
+  /** The other members. A member that joins may query each of them for the list of members. */
   public List<Member> others() {
     return members.stream().filter(member -> !member.name().equals(name)).toList();
   }
@@ -105,7 +105,7 @@ public record QuorumConfig(
   }
 
   /**
-   * Reads the TLS files for connections between members, or makes them for --peer-auto-tls.
+   * Reads the TLS files for connections between members, or generates them for --peer-auto-tls.
    *
    * @return null if this member has no certificate
    * @throws StartException naming the unusable file and the reason

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Pruning and defragmenting concern this member's file alone.
  */
 public final class QuorumLog implements RevisionLog {
-  /** Entries of one batch under way at a time; far fewer than may wait. */
+  /** Entries of one batch in flight at a time. Far below Raft's limit of waiting proposals. */
   private static final int PARTS_AHEAD = 4;
 
   private final MemberFile file;
@@ -79,7 +79,7 @@ public final class QuorumLog implements RevisionLog {
   /**
    * Opens this member's file and joins the quorum. Returns before a leader is known.
    *
-   * @param path of the file, which is made with its folder if it is missing
+   * @param path of the file, which is created with its folder if it is missing
    * @param membership stored with the log
    */
   public static QuorumLog open(
@@ -115,7 +115,7 @@ public final class QuorumLog implements RevisionLog {
     return machine;
   }
 
-  /** Reads the list of members from a file that isn't open. Makes the file if it is missing. */
+  /** Reads the list of members from a file that isn't open. Creates the file if it is missing. */
   static Members membersIn(Path path, long clusterId) throws LogException {
     try (MemberFile file = MemberFile.open(path, clusterId)) {
       return Members.parseFrom(Note.parseFrom(file.note()).getMembers());
@@ -308,7 +308,7 @@ public final class QuorumLog implements RevisionLog {
     machine.prune(ids);
   }
 
-  /** {@inheritDoc} Each member does so for itself. */
+  /** {@inheritDoc} Each member has its own history. */
   @Override
   public History keepHistory(List<ByteString> excluded) throws LogException {
     file.keepHistory(excluded);

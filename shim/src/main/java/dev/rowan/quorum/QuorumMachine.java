@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies the entries of the quorum's log to this member's file. A batch is appended if the head is
- * where the batch expects it. Every member decides the same, so their files stay equal.
+ * where the batch expects it. Every member reaches the same decision, so their files stay equal.
  *
- * <p>Raft's applier thread brings the entries; any thread may wait for one.
+ * <p>Raft's applier thread delivers the entries; any thread may wait for one.
  */
 final class QuorumMachine implements RaftStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumMachine.class);
@@ -40,10 +40,13 @@ final class QuorumMachine implements RaftStateMachine {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition advanced = lock.newCondition();
 
-  /** Another member's batch was appended. */
+  /** Signalled when another member's batch is appended. */
   private final Condition others = lock.newCondition();
 
-  /** Token of the batch that this member proposes. Its sequencer needs no notice of it. */
+  /**
+   * Token of the batch that this member proposes. This member's sequencer isn't notified of that
+   * batch.
+   */
   private volatile long ownToken;
 
   /** Guarded by the lock. */
@@ -68,7 +71,7 @@ final class QuorumMachine implements RaftStateMachine {
 
   private volatile boolean installing;
 
-  /** Gets the duration of each commit to the file, on the applier thread. */
+  /** Receives the duration of each commit to the file, on the applier thread. */
   private volatile LongConsumer commitObserver = nanos -> {};
 
   QuorumMachine(MemberFile file, Membership membership) throws LogException {
@@ -252,7 +255,7 @@ final class QuorumMachine implements RaftStateMachine {
     return installing;
   }
 
-  /** Sets who gets the duration of each commit to the file, on the applier thread. */
+  /** Sets the observer of the file's commit durations, which runs on the applier thread. */
   void setCommitObserver(LongConsumer nanos) {
     commitObserver = nanos;
   }
@@ -273,7 +276,7 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** Writes what was applied, so that the next start has less to do, and closes the file. */
+  /** Writes the applied entries, so that the next start has less to do, and closes the file. */
   void close() {
     try {
       file.write();
@@ -365,7 +368,7 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** This member is about to propose a batch. */
+  /** Records the token of the batch that this member is about to propose. */
   void setOwnToken(long token) {
     ownToken = token;
   }

@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest batches. This member's sequencer reads them here and not from the file into which they
- * were just written. Not thread-safe.
+ * A cache of the newest batches. This member's sequencer reads them here instead of from the file.
+ * Not thread-safe.
  */
 final class RecentBatches {
   /** Most bytes of keys and values. The newest batch alone may have more. */

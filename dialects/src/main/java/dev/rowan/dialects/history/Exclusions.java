@@ -10,13 +10,13 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The prefixes of keys that a history doesn't keep. It loads no class of jOOQ. */
+/** The key prefixes that the history excludes. Loads no jOOQ class. */
 public final class Exclusions {
   private Exclusions() {}
 
   /**
-   * Begins to keep rows. Notes what was pruned by an instance that didn't know of the history, and
-   * which keys aren't kept.
+   * Starts the history. Records any pruning by an instance without a history, and stores the
+   * excluded prefixes.
    */
   public static void begin(Connection connection, Sql sql, List<ByteString> excluded)
       throws SQLException {
@@ -44,7 +44,7 @@ public final class Exclusions {
     return column.lines().map(ByteString::copyFromUtf8).toList();
   }
 
-  /** Whether some prefixes exclude keys that others don't. */
+  /** Whether {@code some} excludes a key that {@code others} doesn't. */
   static boolean excludeMore(List<ByteString> some, List<ByteString> others) {
     return some.stream().anyMatch(prefix -> others.stream().noneMatch(prefix::startsWith));
   }

@@ -51,13 +51,13 @@ import org.slf4j.LoggerFactory;
  * The statements that write the history. Values are inlined, so that one round trip can carry
  * several statements. Any thread.
  *
- * <p>Each transaction first updates the state, on which others then wait. Example, with a log that
- * was pruned up to revision 40 while nobody kept the rows, and compacted at 45:
+ * <p>Each transaction first updates the state row, so that other transactions wait. In this
+ * example, the log was compacted at 45, and pruned up to revision 40 without a history:
  *
  * <pre>
- * complete_from 10, pruned_revision 30    before: the log was last pruned up to 30 by somebody who
- *                                         knew of the history
- * complete_from 45, pruned_revision 40    afterwards: what was pruned had ended at 45 at the latest
+ * complete_from 10, pruned_revision 30    before: an instance with a history last pruned the log,
+ *                                         up to 30
+ * complete_from 45, pruned_revision 40    afterwards: the pruned rows had ended at 45 at the latest
  * </pre>
  */
 public final class HistoryWrites {
@@ -84,8 +84,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * How far the log is pruned and compacted before a transaction. Without it, the statements select
-   * these revisions, for which MySQL would take locks.
+   * How far the log is pruned and compacted before a transaction. If it is null, the statements
+   * select these revisions. MySQL would take locks for that.
    */
   public record Known(long prunedRevision, long compactRevision) {}
 
@@ -102,11 +102,12 @@ public final class HistoryWrites {
   }
 
   /**
-   * Notes that rows are deleted from the log and not kept, unless another instance has moved them
-   * already.
+   * Records a gap: the rows are pruned without a copy in the history. Records nothing if another
+   * instance has moved them already.
    */
   public List<String> recordGap(@Nullable Known known, long[] ids) {
-    // The second statement sees what the transaction has moved for which the first one waited.
+    // The first statement waits for any other transaction. The second one then sees the rows that
+    // were moved.
     return ids.length == 0
         ? List.of()
         : inlined(List.of(addBytes(inline(0)), gapUpdate(known, ids)));
@@ -122,7 +123,7 @@ public final class HistoryWrites {
         .where(exists(selectOne().from(LOG).where(in(LOG.ID, ids))));
   }
 
-  /** Notes that the history is complete only from a revision on. */
+  /** Records that the history is complete only from a revision on. */
   private static Query completeFrom(long revision) {
     return update(HISTORY_STATE)
         .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, inline(revision)));
@@ -133,27 +134,28 @@ public final class HistoryWrites {
   }
 
   /**
-   * Counts more bytes of keys and values. With 0, it only makes others wait for the transaction.
+   * Adds bytes of keys and values to the history's size. With 0, the statement only makes other
+   * transactions wait.
    */
   public String countBytes(long bytes) {
     return queries.inlined(addBytes(inline(bytes)));
   }
 
   /**
-   * The part of some rows that one transaction copies without taking too long.
+   * The rows that one transaction can copy without taking too long.
    *
-   * @param count the number of rows, which are the first ones
+   * @param count the number of rows, counted from the first
    * @param lostEnd the newest end of rows that are in neither the log nor the history; 0 if there
    *     are none
-   * @param gap whether another instance keeps keys that this one excludes, as while instances are
-   *     restarted with other prefixes
+   * @param gap whether another instance retains keys that this one excludes. That happens while
+   *     instances are restarted with other prefixes
    */
   public record Part(int count, long lostEnd, boolean gap) {}
 
   /**
    * Chooses the rows for the next transaction.
    *
-   * @param excluded prefixes of keys whose rows this instance doesn't keep
+   * @param excluded the key prefixes that this instance excludes
    */
   public Part nextPart(Connection connection, long[] ids, long[] ends, List<ByteString> excluded)
       throws SQLException {
@@ -184,7 +186,10 @@ public final class HistoryWrites {
         next < retained.length ? retained[next] : ids.length, lostEnd(connection, missing), gap);
   }
 
-  /** Another instance may have moved the missing rows, but an older version deletes them. */
+  /**
+   * The newest end of the missing rows that aren't in the history either. Another instance may have
+   * moved them, but an older version deletes them.
+   */
   private long lostEnd(Connection connection, Map<Long, Long> missing) throws SQLException {
     if (!missing.isEmpty()) {
       long[] ids = missing.keySet().stream().mapToLong(Long::longValue).toArray();
@@ -200,7 +205,7 @@ public final class HistoryWrites {
    * Copies rows of the log into the history. Pruning has to follow in the same transaction.
    *
    * @param ids the rows of the part
-   * @param ends the end of each row; 0 for a row that isn't kept
+   * @param ends the end of each row; 0 for an excluded row
    */
   public List<String> copyToHistory(@Nullable Known known, long[] ids, long[] ends, Part part) {
     List<String> statements = new ArrayList<>(recordMove(known, ids, part.lostEnd));
@@ -263,7 +268,7 @@ public final class HistoryWrites {
   }
 
   /**
-   * Notes that rows move into the history, and what was pruned before without being kept.
+   * Records that rows move into the history. Also records any earlier pruning without a history.
    *
    * @param lostEnd as in {@link Part}
    */
@@ -290,15 +295,15 @@ public final class HistoryWrites {
    *
    * @param count the rows or times that it deletes
    * @param lastEnd the newest end of its rows; 0 if there are none
-   * @param statements which do it, in one transaction
+   * @param statements the statements, to run in one transaction
    */
   public record Step(int count, long lastEnd, List<String> statements) {}
 
   /**
    * Finds the rows with the oldest ends.
    *
-   * @param fromEnd below this end there are none. PostgreSQL would step over the rows that are
-   *     deleted but not vacuumed yet
+   * @param fromEnd no row has a lower end. Without this bound, PostgreSQL would scan deleted rows
+   *     that aren't vacuumed yet
    */
   public Step expireRows(Connection connection, long fromEnd, long throughEnd, int rowsMax)
       throws SQLException {
@@ -337,11 +342,11 @@ public final class HistoryWrites {
   }
 
   /**
-   * Finds the times that aren't needed any more, and those that a wrong clock stored. The history
-   * then begins with a time, so that everybody can learn since when it is complete.
+   * Finds the times that have expired, and those that a wrong clock stored. The history then begins
+   * at a revision with a time, so readers can report since when it is complete.
    */
   public Step expireTimes(Connection connection, long through, int timesMax) throws SQLException {
-    // The moment that holds for a revision holds for later ones too.
+    // A revision's moment also applies to later revisions.
     long oldest =
         queries.number(
             connection,

@@ -48,18 +48,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The reads of the history, which are the same in every database. With a million rows, each takes
- * less than 0.3 s. Dialects open the connections, and write. Any thread.
+ * less than 0.3 s. Each dialect opens the connections and implements the writes. Any thread.
  */
 public abstract class QueriedHistory implements History {
   private static final Logger LOG = LoggerFactory.getLogger(QueriedHistory.class);
 
   /**
-   * Changes in a range of keys that are sorted by id. If there are more, it is quicker to look at
-   * all changes from the newest on, until enough of them are in the range.
+   * Most changes of a key range that a query sorts by id. With more, it is faster to scan all
+   * changes, newest first, until enough are in the range.
    */
   private static final int SORTED_MAX = 10_000;
 
-  /** Rows or times that one query looks for one by one. SQLite allows 1,000 conditions. */
+  /** Most rows or times that one query looks up individually. SQLite allows 1,000 conditions. */
   private static final int TOGETHER = 250;
 
   private final LazyWrites statements;
@@ -74,7 +74,7 @@ public abstract class QueriedHistory implements History {
     this.statements = statements;
   }
 
-  /** Reads on a connection of the dialect's. */
+  /** Runs a read on one of the dialect's connections. */
   protected abstract <T> T read(Read<T> read) throws LogException;
 
   /** Warns that rows are deleted because the database has no space for the history. */
@@ -157,9 +157,9 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Finds the last row that a search looks at, so that its time has a limit.
+   * Finds the last row that a search may scan. That limits the search's time.
    *
-   * @return null if the search may look at all rows
+   * @return null if the search may scan all rows
    */
   private @Nullable Place searchEnd(Keys keys, Condition rows, OrderField<?> order)
       throws LogException {
@@ -178,7 +178,7 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Reads the first rows whose keys contain what is asked for.
+   * Reads the first rows whose keys contain the requested bytes.
    *
    * @param end where the condition ends the search; null if no row follows
    */
@@ -300,8 +300,8 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Selects the revision before the next moment, or the newest one. It is one query, because a
-   * write between two would change the answer.
+   * Selects the revision before the next moment, or the newest one. Uses a single query, because a
+   * write between two queries would change the result.
    */
   @Override
   public long revisionAt(Instant time) throws LogException {

@@ -19,7 +19,7 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The file that says to which cluster and member a folder belongs. */
+/** The file that records the cluster and the member that own a folder. */
 public final class IdentityFile {
   private static final String NAME = "member";
   private static final String CLUSTER = "cluster";
@@ -28,7 +28,7 @@ public final class IdentityFile {
   private static final String FIRST = "first";
   private static final int HEX = 16;
 
-  /** The beginning of the file, which has {@link #BEGUN}. */
+  /** Bytes at the start of the file that contain {@link #BEGUN}. */
   private static final int BYTES_MAX = 512;
 
   private final RaftConfig config;
@@ -65,7 +65,7 @@ public final class IdentityFile {
         Boolean.parseBoolean(known.getProperty(BEGUN)), known.getProperty(FIRST, ""));
   }
 
-  /** Gives a folder to a member, durably. Makes the folder if it is missing. */
+  /** Assigns a folder to a member, durably. Creates the folder if it is missing. */
   public static void write(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     Properties properties = new Properties();
@@ -111,7 +111,7 @@ public final class IdentityFile {
     return properties;
   }
 
-  /** Whether a file is what a crash leaves of this one before it has its name. */
+  /** Whether a file is this file's temporary copy, left by a crash before the rename. */
   static boolean isUnfinished(Path file) throws IOException {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return false;

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the log's entries that follow a copy of the store, until its receiver has them. It takes
- * long to write, send and install a large copy. Without those entries, the receiver would need
- * another copy, and so on.
+ * Retains the log's entries that follow a copy of the store, until the copy's receiver has them.
+ * Writing, sending and installing a large copy takes long. Without those entries, the receiver
+ * would need one copy after another.
  *
  * <pre>
  * entry 100   a copy for member 3 is begun         nothing is deleted
@@ -34,7 +34,7 @@ final class KeptEntries {
    * @param through the last entry that the receiver has, or will have with the copy; -1 while the
    *     copy is being written
    * @param installed whether the receiver has that entry
-   * @param usedNanos when there was progress last
+   * @param usedNanos time of the last progress
    */
   private record Copy(long through, boolean installed, long usedNanos) {
     boolean isPassedBy(long index) {
@@ -51,22 +51,22 @@ final class KeptEntries {
     this.nanoTime = nanoTime;
   }
 
-  /** A copy is about to be written for a member. */
+  /** Records that a copy is about to be written for a member. */
   synchronized void writing(long member) {
     copies.put(member, new Copy(-1, false, nanoTime.getAsLong()));
   }
 
-  /** The copy is written, with all entries up to an index. */
+  /** Records that the copy is written, with all entries up to an index. */
   synchronized void written(long member, long index) {
     copies.put(member, new Copy(index, false, nanoTime.getAsLong()));
   }
 
-  /** The copy could not be written. */
+  /** Records that the copy could not be written. */
   synchronized void failed(long member) {
     copies.remove(member);
   }
 
-  /** The member has got a piece of its copy. */
+  /** Records that the member has received a piece of its copy. */
   synchronized void sent(long member) {
     copies.computeIfPresent(
         member, (id, copy) -> new Copy(copy.through, copy.installed, nanoTime.getAsLong()));

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The files of Ratis' log. Ratis reads and writes them while it runs. This class checks and repairs
- * them before, because Ratis would hang, fail without naming a file, or drop entries silently.
+ * them first, because Ratis would hang, fail without naming a file, or drop entries silently.
  *
  * @param folder Ratis' folder {@code current}
  */
@@ -91,16 +91,17 @@ public record LogFiles(Path folder) {
       Files.delete(file.path());
       return false;
     }
-    // Ratis takes each entry that it reads for durable. But a killed process may have left it in
-    // the file system's cache, and after a failed sync the kernel doesn't write it any more.
+    // Ratis assumes that every entry it reads is durable. But a killed process may have left an
+    // entry in the page cache. After a failed sync, the kernel never writes that entry.
     byte[] bytes = Files.readAllBytes(file.path());
     DurableFiles.write(file.path(), ByteBuffer.wrap(bytes, 0, (int) content.bytes()));
     return true;
   }
 
   /**
-   * A sector that a disk has lost looks like one that a power failure kept from being written. But
-   * only the last write can be torn, and this member has applied none of its entries.
+   * Checks that damage is a torn write. A sector that the disk lost looks the same as a sector that
+   * a power failure left unwritten. But only the last write can be torn, and this member has
+   * applied none of its entries.
    *
    * @return the number of torn entries
    */
@@ -124,8 +125,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Deletes the files that a snapshot covers. There may be a gap behind them. If they end with
-   * another entry than the snapshot, the files behind them belong to that one.
+   * Deletes the files that a snapshot covers. A gap may follow them. If their last entry differs
+   * from the snapshot's, the later files continue that replaced entry and are deleted too.
    */
   void deleteThrough(LogPosition position) throws IOException {
     List<SegmentFile> deleted = new ArrayList<>();
@@ -144,7 +145,9 @@ public record LogFiles(Path folder) {
     delete(deleted);
   }
 
-  /** Deletes the newest file first: what was replaced is recognised by the file before it. */
+  /**
+   * Deletes the newest file first, because only the preceding file shows that a file was replaced.
+   */
   void delete(List<SegmentFile> files) throws IOException {
     for (SegmentFile file : files.reversed()) {
       Files.deleteIfExists(file.path());
@@ -165,7 +168,9 @@ public record LogFiles(Path folder) {
     sync();
   }
 
-  /** The last entry before the newest files that have so many bytes; -1 if there is none. */
+  /**
+   * The last entry before the newest files that together have this many bytes; -1 if there is none.
+   */
   public long beforeNewest(long bytes) throws IOException {
     long left = bytes;
     for (SegmentFile file : list().reversed()) {
@@ -185,7 +190,7 @@ public record LogFiles(Path folder) {
     DurableFiles.syncFolder(folder);
   }
 
-  /** Keeps committed members durably, unless newer ones are kept. */
+  /** Saves committed members durably, unless newer ones are saved already. */
   public void keepMembers(LogEntryProto members) throws IOException {
     MembersFile.keep(folder, members);
     sync();

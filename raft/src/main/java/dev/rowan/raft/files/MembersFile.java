@@ -27,14 +27,14 @@ final class MembersFile {
     return entry;
   }
 
-  /** Keeps the newest members of a file of the log that is about to be deleted. */
+  /** Saves the newest members of a file of the log that is about to be deleted. */
   static void keep(Path folder, Segment deleted) throws IOException {
     if (!deleted.members().isEmpty()) {
       keep(folder, deleted.members().getLast());
     }
   }
 
-  /** Keeps the members of an entry that is about to be deleted, unless newer ones are kept. */
+  /** Saves the members of an entry that is about to be deleted, unless the file has newer ones. */
   static void keep(Path folder, LogEntryProto members) throws IOException {
     LogEntryProto known = parsed(folder.resolve(NAME));
     if (known == null || known.getIndex() < members.getIndex()) {

@@ -10,11 +10,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells a member's files from those of other programs. Consul and Vault, for example, also keep a
- * folder {@code raft/snapshots}.
+ * Distinguishes a member's files from those of other programs. Consul and Vault, for example, also
+ * keep a folder {@code raft/snapshots}.
  */
 public final class OwnFiles {
-  /** Snapshots, and the files that the state machine keeps next to one that it has open. */
+  /** Snapshots, and the files that the state machine keeps next to an open snapshot. */
   private static final Pattern SNAPSHOT =
       Pattern.compile(
           "((to|from)-\\d+|received-\\d+-\\d+)(\\.members(\\.new)?|\\.lock|-journal|-wal|-shm)?");
@@ -53,7 +53,7 @@ public final class OwnFiles {
     }
   }
 
-  /** Deletes a member's snapshots, and nothing else. Makes the folder if it is missing. */
+  /** Deletes a member's snapshots, and nothing else. Creates the folder if it is missing. */
   static void deleteSnapshots(Path folder) throws IOException {
     // A link leads out of the member's folder, where a name proves nothing.
     if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's folder. Checks before Ratis starts whether the folder belongs to the member, and
- * brings the log into line with the state machine.
+ * A member's folder. Before Ratis starts, checks that the folder belongs to the member, and aligns
+ * the log with the state machine.
  *
  * <pre>
  * member             ids of the cluster and the member, and whether a log was begun: so a lost log
@@ -188,7 +188,7 @@ public final class RaftFolder {
   }
 
   /**
-   * Keeps the members at the state's position, because Ratis deletes old entries without reading
+   * Saves the members at the state's position, because Ratis deletes old entries without reading
    * them. Deletes a log that ends before the state or contradicts it.
    *
    * @return the last entry of the log, or of the state if that is later
@@ -212,10 +212,10 @@ public final class RaftFolder {
   }
 
   /**
-   * The log's entries with members that still count. If a snapshot replaced the log, its own
+   * The log's membership entries that still count. If a snapshot replaced the log, the snapshot's
    * members count instead. They are newer than the log's first entry, because each leader begins
-   * with an entry of members. If there are none, the process ended before it had written them: then
-   * the log's members before the state are the newest that are known.
+   * with a membership entry. If the process ended before it wrote the snapshot's members, the log's
+   * members before the state are the newest known.
    *
    * @param before members from before the log, or from the snapshot
    */
@@ -232,8 +232,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Whether the log has another entry where the state is: a snapshot replaced the entries, and the
-   * process ended before it deleted them.
+   * Whether the log has a different entry at the state's index. Then a snapshot replaced the
+   * entries, and the process ended before it deleted them.
    */
   private static boolean isReplaced(List<Segment> segments, LogPosition applied) {
     for (Segment segment : segments) {

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot from the leader, whole and verified, in a file until the state machine has installed
- * it. Ratis deletes the log before it as soon as it has the file. So the file survives a crash, and
- * the next start installs it.
+ * A complete and verified snapshot from the leader. It stays in a file until the state machine has
+ * installed it. Ratis deletes the older log as soon as the file exists. So the file must survive a
+ * crash, and the next start installs it.
  */
 public record ReceivedState(Path file, LogPosition position) {
   private static final Logger LOG = LoggerFactory.getLogger(ReceivedState.class);

@@ -13,7 +13,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a file of the log without reading it again. Immutable.
+ * A summary of a log file, so that the file need not be read again. Immutable.
  *
  * @param end the last entry when it was read
  * @param terms the terms of its entries, by the first entry of each
@@ -42,7 +42,7 @@ record Segment(
         : new Segment(file, file.first() + content.entries() - 1, terms, members);
   }
 
-  /** An entry without what was proposed. */
+  /** An entry without its payload. */
   private record Head(long term, long index, boolean members) {
     static Head read(ByteBuffer bytes) throws IOException {
       CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -73,7 +73,7 @@ record Segment(
     return new LogPosition(term(end), end);
   }
 
-  /** The term of an entry at or behind the first one. */
+  /** The term of an entry at or after the first one. */
   long term(long index) {
     var entry = terms.floorEntry(index);
     return entry == null ? -1 : entry.getValue();

@@ -27,7 +27,7 @@ record SegmentFile(Path path, long first, long last) {
   private static final Pattern NAME =
       Pattern.compile("log_(?:inprogress_(\\d{1,18})|(\\d{1,18})-(\\d{1,18}))");
 
-  /** What a disk writes whole or not at all. */
+  /** The unit that a disk writes atomically. */
   static final int SECTOR_BYTES = 512;
 
   /** Most bytes of an entry's length. */
@@ -50,7 +50,7 @@ record SegmentFile(Path path, long first, long last) {
   record Content(
       long entries, long bytes, @Nullable LogEntryProto lastEntry, @Nullable Damage damage) {}
 
-  /** Gets each whole entry, in order. */
+  /** Receives each whole entry, in order. */
   interface Visitor {
     /**
      * @param bytes valid during the call only
@@ -59,7 +59,7 @@ record SegmentFile(Path path, long first, long last) {
     void entry(ByteBuffer bytes, long end) throws IOException;
   }
 
-  /** Bytes that are no entry. */
+  /** The kind of damage in bytes that aren't an entry. */
   enum Damage {
     /** A crash interrupted the last write, which was never acknowledged. */
     TORN,
@@ -151,7 +151,7 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Finds the next whole entry behind a broken one; -1 if there is none.
+   * Finds the next whole entry after a broken one; -1 if there is none.
    *
    * @param index of the broken entry
    */
@@ -164,7 +164,7 @@ record SegmentFile(Path path, long first, long last) {
     return -1;
   }
 
-  /** The index of the last whole entry behind the damage; -1 if there is none. */
+  /** The index of the last whole entry after the damage; -1 if there is none. */
   long lastWholeAfter(Content content) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
     long last = -1;
@@ -177,7 +177,9 @@ record SegmentFile(Path path, long first, long last) {
     return last;
   }
 
-  /** Whether a whole entry begins here whose index is later than one and at most another. */
+  /**
+   * Whether a whole entry begins here with an index above {@code after} and up to {@code atMost}.
+   */
   private static boolean isLater(ByteBuffer bytes, int start, long after, long atMost) {
     ByteBuffer entry = bytes.duplicate().position(start);
     int length = (int) varint(entry, VARINT_BYTES_MAX);
@@ -189,7 +191,7 @@ record SegmentFile(Path path, long first, long last) {
     return index > after && index <= atMost && checked(bytes, start, end);
   }
 
-  /** The index of an entry, behind its term; -1 if these bytes are no entry. */
+  /** The index of an entry, which follows its term; -1 if these bytes aren't an entry. */
   private static long index(ByteBuffer entry) {
     boolean term = entry.get() == TERM_TAG && varint(entry, LONG_VARINT_BYTES_MAX) > 0;
     return term && entry.hasRemaining() && entry.get() == INDEX_TAG
@@ -266,8 +268,8 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Whether a sector was never written from here on. A power cut may leave later ones of the same
-   * write.
+   * Whether a sector was never written from here on. After a power cut, later sectors of the same
+   * write may be intact.
    */
   private static boolean unwritten(ByteBuffer bytes, int from) {
     return zeros(bytes, from, Math.min(bytes.limit(), (from / SECTOR_BYTES + 1) * SECTOR_BYTES));
@@ -282,7 +284,7 @@ record SegmentFile(Path path, long first, long last) {
     return true;
   }
 
-  /** Makes this file, durably except for its name. */
+  /** Creates this file and syncs it. The caller syncs the folder. */
   void write(List<LogEntryProto> entries) throws IOException {
     int bytes = entries.stream().mapToInt(LogEntryProto::getSerializedSize).sum() + SECTOR_BYTES;
     ByteBuffer buffer = ByteBuffer.allocateDirect(bytes);

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Transfers snapshots to members that need entries which the log doesn't have any more. The
- * receiver requests a snapshot, and then one piece after the other over a separate connection. At
- * the end it compares the checksums of the bytes read there and written here.
+ * receiver requests a snapshot, and then fetches it piece by piece over a separate connection. At
+ * the end it compares the sender's checksum with its own.
  */
 public final class SnapshotFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
@@ -127,7 +127,10 @@ public final class SnapshotFiles implements AutoCloseable {
     }
   }
 
-  /** A name that no file has, since a failed transfer deletes its file. */
+  /**
+   * An unused name. A failed transfer deletes its file, so it must not take the name of another
+   * file.
+   */
   private Path file(String kind) {
     Path file;
     do {
@@ -147,8 +150,8 @@ public final class SnapshotFiles implements AutoCloseable {
   public record Fetched(ReceivedState state, @Nullable LogEntryProto members) {}
 
   /**
-   * Writes a snapshot for a member. One that asks again, perhaps after a restart, gets the snapshot
-   * that is still being written for it. Called by the Raft thread.
+   * Writes a snapshot for a member. A repeated request, as after a restart, gets the snapshot that
+   * is still being written for that member. Called by the Raft thread.
    */
   public CompletableFuture<Opened> open(long from) {
     CompletableFuture<Opened> opened = opening.get(from);
@@ -227,8 +230,8 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   /**
-   * Returns the last entry that may be deleted from the log. Receivers of snapshots need those that
-   * follow, unless the disk is getting full.
+   * Returns the last entry that may be deleted from the log. Later entries stay for the receivers
+   * of snapshots, unless the disk is getting full.
    *
    * @param wanted the last entry that isn't needed otherwise
    * @param others the progress of the other members; empty if this one doesn't lead
@@ -283,7 +286,7 @@ public final class SnapshotFiles implements AutoCloseable {
     }
   }
 
-  /** What a leader answers to a request for a snapshot. */
+  /** The leader's reply to a request for a snapshot. */
   private record Offered(
       long number, LogPosition position, long size, @Nullable LogEntryProto members) {
     static Offered read(ByteBuf body) {
@@ -328,7 +331,7 @@ public final class SnapshotFiles implements AutoCloseable {
     measures.observer().received(System.nanoTime() - begun, synced);
     LogEntryProto members = opened.members;
     if (members != null) {
-      // The log may have members behind theirs that were never committed.
+      // The log may have later membership entries that were never committed.
       members = members.toBuilder().setIndex(opened.position.index()).build();
     }
     return new Fetched(ReceivedState.keep(file, opened.position, members), members);

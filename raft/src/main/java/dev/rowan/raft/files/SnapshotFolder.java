@@ -6,19 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The folder for snapshots on their way between members. It is on the same disk as the log, and a
+ * The folder for snapshots in transit between members. It is on the same disk as the log, and a
  * member that can't write its log ends.
  *
  * @param logBytes free space that snapshots leave for the log
  */
 public record SnapshotFolder(Path path, long logBytes) {
-  /** Free space for which old entries are kept, in multiples of {@code logBytes}: 1 GiB. */
+  /** Free space that is needed to retain old entries, in multiples of {@code logBytes}: 1 GiB. */
   private static final int KEPT_FACTOR = 16;
 
   /**
-   * Checks that a snapshot can be written. Meanwhile the state machine can't shorten its own log,
-   * which grows by what is written: up to a quarter of the snapshot, if its disk copies four times
-   * as fast as others write.
+   * Checks that a snapshot can be written. During the copy, the state machine can't truncate its
+   * own log, so new writes enlarge that log. The check allows a quarter of the snapshot for them.
+   * That is enough if the copy is four times as fast as the writes.
    *
    * @param bytes of the snapshot
    */

@@ -20,7 +20,7 @@ public final class StoppedLog {
   /** Whether a snapshot has replaced the log's entries: then none of them counts. */
   private boolean replaced;
 
-  /** Gets entries in their order. */
+  /** Receives entries in their order. */
   public interface Visitor {
     void entry(LogEntryProto entry) throws IOException;
   }

@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
  * waits for an election timeout.
  *
  * <p>A voter is without a leader if it knows none, as after a start, or if the leader's process is
- * gone: the connection to it is closed and the kernel rejects a new one, because nobody listens. A
- * majority must agree: a single voter that is rejected may be behind a firewall. The voter with the
- * longest log stands at once. Each other voter stands some heartbeats after the one before it, if
- * there is no leader yet. This only brings an election forward; Raft decides who wins it.
+ * gone. The process counts as gone if its connection is closed and its kernel refuses a new one. A
+ * majority must agree, because a firewall may refuse a single voter. The voter with the longest log
+ * stands at once. Each other voter stands some heartbeats after the one before it, if there is no
+ * leader yet. This only starts an election earlier; Raft decides the winner.
  *
  * <p>Used by the Raft thread.
  */
@@ -43,7 +43,7 @@ final class EarlyElection {
   /**
    * A voter's answer.
    *
-   * @param entries how many its log had since the quorum began, or {@link #HAS_LEADER}
+   * @param entries the number of entries in its log since the quorum began, or {@link #HAS_LEADER}
    */
   private record Voice(long memberId, long entries) {
     boolean withoutLeader() {
@@ -63,7 +63,7 @@ final class EarlyElection {
   private final Duration heartbeat;
   private final Duration answerMax;
 
-  /** Whether this member asks the others or waits for its turn. */
+  /** Whether this member polls the others or waits for its turn. */
   private boolean busy;
 
   EarlyElection(
@@ -103,8 +103,8 @@ final class EarlyElection {
   }
 
   /**
-   * Answers another voter: how many entries are here if this voter, too, is without the leader,
-   * else {@link #HAS_LEADER}.
+   * Answers another voter's poll. Returns the number of entries if this voter is without the leader
+   * too, else {@link #HAS_LEADER}.
    *
    * @param leader 0 if the other voter knows none; then terms may differ, as after a start
    */
@@ -135,7 +135,7 @@ final class EarlyElection {
                 threads.raft());
   }
 
-  /** Asks another voter. One that doesn't answer counts as one that has a leader. */
+  /** Polls another voter. A voter that doesn't answer counts as having a leader. */
   private CompletableFuture<Voice> voice(long other, long leader, long term) {
     return links
         .call(other, Frame.LEADERLESS, Payload.ofLongs(leader, term), answerMax, ByteBuf::readLong)

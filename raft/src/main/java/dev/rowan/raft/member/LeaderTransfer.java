@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Hands leadership over to another voter. Any thread; the Raft thread checks the progress. */
+/** Transfers leadership to another voter. Any thread; the Raft thread checks the progress. */
 final class LeaderTransfer {
   private static final long RETRY_MILLIS = 20;
 
@@ -44,7 +44,8 @@ final class LeaderTransfer {
   }
 
   /**
-   * Waits until Ratis can hand over, and the other member answers. Writes wait only from then on.
+   * Waits until Ratis can transfer leadership and the target answers. Writes are blocked only after
+   * that.
    */
   private void begin(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
     if (leadership.leadsReady() && answers(peerId)) {
@@ -67,7 +68,7 @@ final class LeaderTransfer {
             .anyMatch(other -> other.sinceContact().compareTo(timing.election()) < 0);
   }
 
-  /** With slow disks, the election outlasts Ratis' patience. */
+  /** Waits for the new leader. With slow disks, the election outlasts Ratis' timeout. */
   private void end(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
     long leader = leadership.leaderId();
     if (leader == peerId) {

@@ -67,7 +67,8 @@ final class MemberCalls implements AutoCloseable {
                 atMost,
                 MemberCalls::bytes)
             .whenComplete((body, thrown) -> {
-              // Before the caller gets the reply, because its next call may need the room.
+              // Release before the caller gets the reply, because its next call may need the
+              // capacity.
               release(request);
               if (thrown == null) {
                 reply.complete(body);

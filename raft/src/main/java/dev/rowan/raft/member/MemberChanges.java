@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * Changes Raft's set of members, one change at a time. The leader makes them; other members send
  * theirs to it.
  *
- * <p>A new member must run, so it is called first.
+ * <p>A new member must be running, so the leader pings it first.
  */
 final class MemberChanges {
   private static final long RETRY_MILLIS = 20;
@@ -89,7 +89,7 @@ final class MemberChanges {
     this.threads = threads;
   }
 
-  /** Sends a change to the leader, until one answers or the time is over. */
+  /** Sends a change to the leader. Retries until a leader answers or the change times out. */
   CompletableFuture<Void> make(Change change) {
     CompletableFuture<Void> made = new CompletableFuture<>();
     attempt(change, made, System.nanoTime() + config.timing().proposal().toNanos());
@@ -153,7 +153,7 @@ final class MemberChanges {
     Members now = leadership.members();
     Members next;
     try {
-      // Ratis takes another address only with another priority.
+      // Ratis accepts a new address only together with a new priority.
       int priority = change.kind() == Kind.MOVE ? 1 - now.priority() : now.priority();
       next = new Members(now.index(), after(now.peers(), change), now.peers(), priority);
     } catch (PeerError e) {
@@ -176,7 +176,8 @@ final class MemberChanges {
 
   /**
    * Checks that the member to add runs at its address and belongs to this cluster. A slow member
-   * may take as long as a proposal. Fails at once if no process listens there, or another member.
+   * may take as long as a proposal. Fails at once if no process listens there, or if a different
+   * member does.
    */
   private CompletableFuture<Boolean> checkReachable(Change change) {
     Duration atMost = config.timing().proposal();
@@ -234,7 +235,8 @@ final class MemberChanges {
   }
 
   /**
-   * Has Ratis change the members. It goes on after the time is over, while a new one catches up.
+   * Makes Ratis change the members. Ratis continues after the timeout while a new member catches
+   * up.
    */
   private CompletableFuture<Void> set(Members now, Members next) {
     Duration atMost = config.timing().proposal();

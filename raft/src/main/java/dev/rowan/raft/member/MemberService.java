@@ -104,7 +104,10 @@ final class MemberService implements PeerService {
     return members == null ? opened.reply() : opened.reply().then(Payload.of(members));
   }
 
-  /** Whether the newest members are committed and lack one, which isn't being added either. */
+  /**
+   * Whether a member was removed: the newest members are committed and lack it, and it isn't being
+   * added.
+   */
   private boolean removed(long peerId) {
     Members members = leadership.members();
     return leadership.leadsReady()
@@ -145,7 +148,7 @@ final class MemberService implements PeerService {
         .then(Payload.ofBytes(description.asReadOnlyByteBuffer()));
   }
 
-  /** When a leader last sent something, as {@link System#nanoTime}. */
+  /** When the last message from a leader arrived, as {@link System#nanoTime}. */
   long leaderContactNanos() {
     return leaderContactNanos;
   }

@@ -25,7 +25,8 @@ final class PeerPings {
   private static final Duration PERIOD = Duration.ofSeconds(4);
 
   /**
-   * Missed pings in a row after which it is logged. The first one may come before the member runs.
+   * Missed pings in a row after which a warning is logged. The first ping may come before the
+   * member runs.
    */
   private static final int MISSED_MAX = 2;
 

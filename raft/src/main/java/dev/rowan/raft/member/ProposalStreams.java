@@ -7,12 +7,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Takes the proposals that followers of version 0.1 stream to this member while it leads. Later
+ * Accepts the proposals that followers of version 0.1 stream to this member while it leads. Later
  * versions propose only while they lead themselves.
  *
  * <p>A stream begins with its session, its term and its first sequence number. After a broken
- * connection a follower streams again what it doesn't know to be applied, so each number is
- * appended once and in order. This memory is of one term, and need not outlive the process.
+ * connection, a follower resends the proposals that it hasn't seen applied. This class appends each
+ * number once and in order. Its state covers one term, and need not outlive the process.
  *
  * <p>Any thread. It may wait, as {@link Intake} does.
  */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * This member's proposals while it leads. Each is appended to the log at most once, and stays here
  * until its outcome is known.
  *
- * <p>Terms never go down along the log, and a proposal counts only in its own term ({@link
+ * <p>Terms never decrease along the log, and a proposal counts only in its own term ({@link
  * EntryHeader}). So the first applied entry of a later term decides all proposals of earlier ones:
  *
  * <pre>
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *          3 is lost, and may be proposed again
  * </pre>
  *
- * <p>Any thread proposes and appends. The applier and the Raft thread report.
+ * <p>Any thread proposes and appends. The applier and the Raft thread report the outcomes.
  */
 final class Proposals implements AutoCloseable {
   private final RaftConfig.Limits limits;
@@ -66,7 +66,7 @@ final class Proposals implements AutoCloseable {
   private record Appended(EntryHeader header, Proposal proposal) {}
 
   /**
-   * @param ratis may wait for Ratis' lock
+   * @param ratis an executor that may block on Ratis' lock
    */
   Proposals(RaftConfig config, Leadership leadership, Intake intake, Executor ratis) {
     limits = config.limits();
@@ -134,7 +134,7 @@ final class Proposals implements AutoCloseable {
       return true;
     }
     synchronized (appended) {
-      // If it is gone, it has its outcome.
+      // If the entry is no longer queued, its outcome was reported already.
       return !appended.removeLastOccurrence(entry);
     }
   }
@@ -165,7 +165,9 @@ final class Proposals implements AutoCloseable {
     }
   }
 
-  /** The state was replaced by a later one, which may hold any of the open proposals. */
+  /**
+   * Fails the open proposals as unknown, because the installed snapshot may contain any of them.
+   */
   void installed() {
     failAsUnknown(any -> true);
   }

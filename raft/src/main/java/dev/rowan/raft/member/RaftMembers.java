@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Opens members, and reads what is known before one is open. */
+/** Opens members, and reads the folders of members that aren't open. */
 public final class RaftMembers {
   private RaftMembers() {}
 
@@ -44,8 +44,8 @@ public final class RaftMembers {
   }
 
   /**
-   * Asks the member at an address for its identity, and waits for the answer. Needs no leader. For
-   * processes that are no members yet.
+   * Queries the member at an address for its identity, and blocks on the answer. Needs no leader.
+   * For processes that aren't members yet.
    *
    * @param address the place of a {@link PeerAddress}
    * @param tls null for plain TCP
@@ -119,18 +119,21 @@ public final class RaftMembers {
     return IdentityFile.isIn(folder);
   }
 
-  /** Reads how far a folder's member has begun. The folder need not exist. */
+  /**
+   * Reads whether a folder's member has begun a log, and the first members. The folder need not
+   * exist.
+   */
   public static Beginning beginning(Path folder) throws IOException {
     return IdentityFile.beginning(folder);
   }
 
-  /** Gives a folder to a member, durably. Makes the folder if it is missing. */
+  /** Assigns a folder to a member, durably. Creates the folder if it is missing. */
   public static void give(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     IdentityFile.write(folder, identity, beginning);
   }
 
-  /** Deletes a folder that has nothing but what {@link #give} wrote. */
+  /** Deletes a folder if it contains only the file that {@link #give} wrote. */
   public static void release(Path folder) throws IOException {
     IdentityFile.release(folder);
   }

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member: opens its parts, does periodically what is due, and closes them. Any thread. */
+/** A member: opens its parts, runs their periodic work, and closes them. Any thread. */
 final class RaftNode implements RaftMember, Ratis.Events {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
-  /** What is around the entries of a message. */
+  /** Allowance for a message's bytes other than its entries. */
   private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
   private final RaftConfig config;

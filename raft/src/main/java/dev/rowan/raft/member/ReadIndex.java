@@ -53,7 +53,9 @@ final class ReadIndex implements AutoCloseable {
     round = config.timing().election();
   }
 
-  /** Asks the leader, until one answers or the time is over. */
+  /**
+   * Requests the index from the leader. Retries until a leader answers or the request times out.
+   */
   CompletableFuture<Long> ask() {
     if (waiting.size() >= WAITING_MAX) {
       return CompletableFuture.failedFuture(
@@ -130,7 +132,9 @@ final class ReadIndex implements AutoCloseable {
         .exceptionallyCompose(thrown -> rejected(String.valueOf(thrown.getMessage())));
   }
 
-  /** Answers another leader: returns its term if this member follows it there, or else 0. */
+  /**
+   * Answers a leader's check. Returns the term if this member follows that leader in it, else 0.
+   */
   long confirm(long term, long from) {
     return leadership.leaderId() == from && leadership.term() == term ? term : 0;
   }

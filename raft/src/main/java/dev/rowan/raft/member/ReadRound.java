@@ -9,15 +9,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 
 /**
- * One round of questions, by which a leader finds the index for linearizable reads.
+ * One round of confirmations, by which a leader finds the index for linearizable reads.
  *
- * <p>The leader takes its commit index and then asks the voters whether they are still in its term.
- * If a majority is, no other leader was elected before the read began. So the commit index covers
+ * <p>The leader takes its commit index and then checks whether the voters are still in its term. If
+ * a majority is, no other leader was elected before the read began. So the commit index covers
  * every entry that was acknowledged by then. This needs no clock. Ratis has such a round too, but
  * reuses an earlier one if nothing was committed since.
  *
- * <p>A follower that wants the index sends its term along, which answers the question in advance.
- * Among three voters, the two are a majority, and the leader asks nobody.
+ * <p>A follower sends its term with its request for the index, which counts as its confirmation.
+ * Among three voters, the follower and the leader are a majority, so the leader makes no call.
  *
  * <p>Any thread; nothing waits.
  */

@@ -12,8 +12,8 @@ import java.time.Duration;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * Finds out that the other members removed this one: they stop sending to it, so it asks. Used by
- * the Raft thread.
+ * Detects that the other members removed this one. They stop sending to a removed member, so this
+ * member queries them. Used by the Raft thread.
  */
 final class RemovalCheck {
   private final Leadership leadership;
@@ -39,9 +39,10 @@ final class RemovalCheck {
   }
 
   /**
-   * Asks the others, once an election timeout, if no leader has sent anything for two.
+   * Queries the others once an election timeout, if no leader has sent a message for two timeouts.
    *
-   * @param leaderContactNanos when a leader sent something last, as {@link System#nanoTime}
+   * @param leaderContactNanos when the last message from a leader arrived, as {@link
+   *     System#nanoTime}
    */
   void check(long leaderContactNanos) {
     wasMember = wasMember || isCommittedMember();

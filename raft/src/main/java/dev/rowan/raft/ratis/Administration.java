@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks Ratis to change the members or the leader. Any thread. The futures fail with a {@link
- * PeerError}.
+ * Sends Ratis requests to change the members or the leader. Any thread. The futures fail with a
+ * {@link PeerError}.
  */
 public final class Administration {
   private static final Logger LOG = LoggerFactory.getLogger(Administration.class);
@@ -50,7 +50,7 @@ public final class Administration {
   }
 
   /**
-   * @param thread may wait for Ratis' lock
+   * @param thread an executor that may block on Ratis' lock
    */
   Administration(RaftConfig config, Leadership leadership, Executor thread) {
     this.leadership = leadership;
@@ -75,7 +75,7 @@ public final class Administration {
             new SetConfigurationRequest(client, self, group, CallId.getAndIncrement(), arguments)));
   }
 
-  /** Hands leadership over. Ratis takes no entries meanwhile, for one election timeout at most. */
+  /** Transfers leadership. Ratis accepts no entries meanwhile, for one election timeout at most. */
   public CompletableFuture<Void> transfer(long peerId) {
     return transfer(Peers.id(peerId));
   }
@@ -122,10 +122,10 @@ public final class Administration {
   }
 
   /**
-   * Stands for election at once, by the request with which a leader hands over. Does nothing if
-   * this member has voted since its last entry.
+   * Stands for election at once, with the request that a leader sends for a transfer. Does nothing
+   * if this member has voted since its last entry.
    *
-   * @param leader the one that is lost; 0 if none is known
+   * @param leader the lost leader; 0 if none is known
    * @return whether it stands
    */
   public CompletableFuture<Boolean> stand(long leader, long term) {

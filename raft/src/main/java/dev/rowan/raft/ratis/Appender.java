@@ -34,14 +34,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the leader's entries to one other member.
  *
- * <p>At most one append with entries is under way. Further entries go with the next one, so a busy
- * quorum needs one fsync for many entries. At the same time one heartbeat may be under way, which
- * has no entries but the commit index. It is sent as soon as the commit index moves, because the
- * other member answers its clients only once it knows. It also reaches a member whose disk is slow.
+ * <p>At most one append with entries is in flight. Further entries go with the next append, so a
+ * busy quorum needs one fsync for many entries. One heartbeat may be in flight at the same time. It
+ * carries the commit index, but no entries. A heartbeat is sent as soon as the commit index moves,
+ * because the other member needs that index to answer its clients. A heartbeat also reaches a
+ * member whose disk is slow.
  *
- * <p>While the member keeps up, whichever thread has news sends them. Otherwise the appender's own
- * thread does, because it may have to read files. None takes Ratis' lock: a leader that steps down
- * holds it while it waits for its appenders.
+ * <p>While the member keeps up, any thread with a new entry or commit index sends it. Otherwise the
+ * appender's own thread sends, because it may have to read files. No thread takes Ratis' lock: a
+ * leader that steps down holds that lock while it waits for its appenders.
  */
 final class Appender extends LogAppenderBase {
   /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
@@ -63,7 +64,7 @@ final class Appender extends LogAppenderBase {
   /** Guards the fields below. Only the appender's thread waits for it. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Entries or the offer of a snapshot. */
+  /** Whether entries or the offer of a snapshot are in flight. */
   private boolean entriesUnderWay;
 
   /** Set from a failed call until the next answer. Only heartbeats are sent meanwhile. */
@@ -151,7 +152,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  /** Does what is due, and returns the nanoseconds until more is. */
+  /** Runs the due work, and returns the nanoseconds until more work is due. */
   private long work() throws IOException {
     lock.lock();
     try {
@@ -192,8 +193,8 @@ final class Appender extends LogAppenderBase {
 
   /**
    * Ratis checks a new member's progress only while the leader is idle, or when the member answers.
-   * And it takes an added learner for new until the term ends: a later change that fails would stop
-   * this appender.
+   * Ratis also treats an added learner as new until the term ends. So a later change that fails
+   * would stop this appender.
    */
   private void endStaging() {
     if (!getLeaderState().isFollowerBootstrapping(getFollower())) {
@@ -256,7 +257,8 @@ final class Appender extends LogAppenderBase {
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
     AppendEntriesRequestProto request = request(entries, previous);
-    // Last: Ratis stops its appenders before another leader's entries can be in the log.
+    // Check this last, because Ratis stops its appenders before another leader's entries can be in
+    // the log.
     return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
   }
 
@@ -278,7 +280,7 @@ final class Appender extends LogAppenderBase {
   /**
    * Handles the answer to entries, or to a heartbeat.
    *
-   * @param first the entry behind the one that the request named as the previous
+   * @param first the entry after the request's previous entry
    * @param last the last entry that was sent; -1 for a heartbeat
    */
   private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
@@ -317,7 +319,7 @@ final class Appender extends LogAppenderBase {
   private void rewindNextIndex(long first, long wanted) {
     FollowerInfo follower = getFollower();
     if (first == follower.getMatchIndex() + 1 && wanted < first) {
-      // It has lost its disk.
+      // The member has lost its disk.
       follower.setSnapshotIndex(wanted - 1);
     }
     follower.setNextIndex(getNextIndexForInconsistency(first, wanted));

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes all calls of the {@link RaftStateMachine} that change it, one at a time. A failure stops
- * the member, and later entries are skipped. Ratis gets no exception: it would close itself, and
- * could hang.
+ * the member, and later entries are skipped. No exception reaches Ratis, because Ratis would close
+ * itself and could hang.
  */
 final class Applier implements AutoCloseable {
   /** How long an applied entry may wait until it is stored, and how many bytes of them. */
@@ -106,7 +106,7 @@ final class Applier implements AutoCloseable {
     }
     RaftConfigurationProto members = entry.getConfigurationEntry();
     if (entry.hasConfigurationEntry()) {
-      // Ratis only logs it if it can't write them, and the state may outlive this entry.
+      // Ratis only logs a failure to write the members, and the state may outlive this entry.
       files.keepMembers(entry);
     }
     if (members.getPeersCount() > 0 && members.getOldPeersCount() == 0) {
@@ -148,7 +148,7 @@ final class Applier implements AutoCloseable {
   /** Replaces the state with a later one. If that fails, the next start installs the file. */
   void install(ReceivedState snapshot, LogEntryProto members) {
     run(() -> {
-      // Ratis may have overwritten them with those of an entry that it applied meanwhile.
+      // Ratis may have overwritten the members with those of an entry that it applied meanwhile.
       files.keepMembers(members);
       machine.install(snapshot.file(), snapshot.position());
       applied = snapshot.position();
@@ -158,7 +158,7 @@ final class Applier implements AutoCloseable {
     persisted = snapshot.position();
   }
 
-  /** Stops after the present entry. Nothing calls the state machine after the return. */
+  /** Stops after the current entry. Nothing calls the state machine after the return. */
   @Override
   public void close() {
     stopped = true;

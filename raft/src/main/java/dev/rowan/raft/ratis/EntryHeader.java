@@ -21,7 +21,7 @@ public record EntryHeader(long session, long sequence, long term) {
   /** Version of the header. A member stops at a version that it doesn't know. */
   private static final byte VERSION = 1;
 
-  /** The header and the entry, as they stand in the log. */
+  /** The header and the entry, as the log stores them. */
   public byte[] before(ByteString entry) {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES + entry.size());
     bytes.put(VERSION).putLong(session).putLong(sequence).putLong(term);

@@ -25,12 +25,12 @@ public final class Intake {
   private final Leadership leadership;
   private final ClientId client = ClientId.randomId();
 
-  /** Term in which an entry may be in the log or not. Nothing more is appended in it. */
+  /** A term in which an append had an unknown outcome. Nothing more is appended in that term. */
   private long closedTerm;
 
   private long calls;
 
-  /** What became of an append. */
+  /** The outcome of an append. */
   public enum Appended {
     YES,
     /** This member doesn't lead in the entry's term, or not yet. The log doesn't have the entry. */
@@ -63,7 +63,7 @@ public final class Intake {
     return appended;
   }
 
-  /** Calls the division. The server around it changes threads with each call. */
+  /** Calls the division. A call through the server would switch threads. */
   private CompletableFuture<RaftClientReply> submit(byte[] data) {
     RaftServer.Division division = leadership.division();
     RaftClientRequest request =

@@ -25,7 +25,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  * append 5..7    Ratis adds nothing and answers "success"; here the answer waits for the first append
  * </pre>
  *
- * <p>The flush index alone doesn't tell: while a truncation waits for the disk, it still counts the
+ * <p>The flush index alone isn't enough: while a truncation waits for the disk, it still counts the
  * entries that are to be cut off. Once all earlier appends are answered, no truncation waits.
  *
  * <p>One thread at a time, because Ratis checks the previous entry outside of the log's lock.
@@ -80,12 +80,12 @@ final class LeaderAppends {
 
   /**
    * A heartbeat is answered at once, however slow the disk is. Its success proves that this member
-   * has the entry before; the match index tells whether the disk has it too.
+   * has the entry before; the match index shows whether the disk has it too.
    */
   private CompletableFuture<AppendEntriesReplyProto> heartbeat(AppendEntriesRequestProto request)
       throws IOException {
     if (!request.hasPreviousLog()) {
-      // Ratis would commit its first entry, which nobody has compared.
+      // Ratis would commit its first entry, which was never compared with the leader's.
       return toRatis(request.toBuilder().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build());
     }
     long previous = request.getPreviousLog().getIndex();
@@ -98,9 +98,9 @@ final class LeaderAppends {
   }
 
   /**
-   * Names the entry before the first. Ratis throws if that is missing or a restored state, unless
-   * this member's state ends there. A leader omits it once it has deleted it, if this member has
-   * acknowledged it.
+   * Sets the request's previous entry. Ratis throws if that entry is missing or is a restored
+   * state, unless this member's state ends there. A leader omits a previous entry that it has
+   * deleted and that this member has acknowledged.
    */
   private AppendEntriesRequestProto withPrevious(AppendEntriesRequestProto request) {
     long previous = request.getEntries(0).getIndex() - 1;
@@ -122,7 +122,7 @@ final class LeaderAppends {
   }
 
   /**
-   * Notices a leader of another store. A restored state counts as the first entry, in term 0, and
+   * Detects a leader of another store. A restored state counts as the first entry, in term 0, and
    * an empty store begins with an entry of a later term.
    */
   private void checkOrigin(AppendEntriesRequestProto request) throws IOException {

@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out when a leader should step down. Ratis commits nothing that the leader's own disk lacks,
- * and keeps such a leader. It notices a lost majority only while no entry is written.
+ * Detects when a leader should step down. Ratis commits no entry that the leader's own disk lacks,
+ * but doesn't replace a leader with a stalled disk. Ratis also detects a lost majority only while
+ * no entry is written.
  *
- * <p>The Raft thread checks; any thread may ask {@link #diskStalls}.
+ * <p>The Raft thread checks; any thread may call {@link #diskStalls}.
  */
 final class LeaderWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
@@ -37,7 +38,7 @@ final class LeaderWatch {
     return diskStalls;
   }
 
-  /** Returns whether this member leads and should stop. Called once a heartbeat. */
+  /** Returns whether this member leads and should step down. Called once a heartbeat. */
   boolean shouldStepDown(List<PeerProgress> others) {
     checkDisk();
     // A new leader's appenders start a moment after it.

@@ -64,7 +64,7 @@ public final class Leadership {
   }
 
   /**
-   * Whether this member leads and has applied the first entry of its term, and so all before it.
+   * Whether this member leads and has applied its term's first entry, and thus all earlier entries.
    */
   public boolean leadsReady() {
     return leads() && info().isLeaderReady();
@@ -93,7 +93,7 @@ public final class Leadership {
   }
 
   /** The newest members in the log, committed or not. */
-  // Ratis makes another object for each change.
+  // Ratis creates a new object for each change.
   @SuppressWarnings("ReferenceEquality")
   public Members members() {
     RaftConfiguration now = division().getRaftConf();

@@ -5,7 +5,10 @@ import dev.rowan.raft.files.LogFiles;
 import java.io.IOException;
 import java.util.function.LongUnaryOperator;
 
-/** Decides when the state is persisted, and has Ratis delete the entries that nobody needs. */
+/**
+ * Decides when the state is persisted, and makes Ratis delete the entries that are no longer
+ * needed.
+ */
 final class LogRetention {
   /**
    * Full files of the log after which the state is persisted. As many stay for members that are
@@ -36,7 +39,7 @@ final class LogRetention {
     return FILES_MAX * limits.segmentBytes();
   }
 
-  /** Whether the state should be persisted after so many entries and bytes. */
+  /** Whether the state should be persisted after this many entries and bytes. */
   boolean isDue(long entries, long bytes) {
     return entries >= limits.snapshotEntries() || bytes >= bytesMax();
   }

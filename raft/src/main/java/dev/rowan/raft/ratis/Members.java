@@ -13,16 +13,16 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 
 /**
- * The members of the quorum from an entry on. While the set changes, the old one counts too: each
+ * The members of the quorum from an entry on. While the set changes, the old set counts too: each
  * decision then needs a majority of both.
  *
  * @param index of the entry; -1 for the members that a new quorum begins with
  * @param before the old members; empty unless the set is changing
  * @param priority the same for all members. Ratis compares only ids and priorities, so a change of
- *     an address needs another one
+ *     an address needs a new priority
  */
 public record Members(long index, List<Peer> peers, List<Peer> before, int priority) {
-  /** What a member knows until the quorum that it joins has sent its members. */
+  /** The members of a joining member, until the quorum has sent its own. */
   static final Members NONE = new Members(-1, List.of(), List.of(), 0);
 
   static Members of(RaftConfiguration members) {
@@ -43,7 +43,7 @@ public record Members(long index, List<Peer> peers, List<Peer> before, int prior
     return !before.isEmpty();
   }
 
-  /** All members, old ones first: of two with the same id the newer one is the last. */
+  /** All members, old ones first. So if an id occurs twice, the newer entry comes last. */
   public List<Peer> all() {
     return changing() ? Stream.concat(before.stream(), peers.stream()).toList() : peers;
   }

@@ -122,7 +122,10 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
     return votes.ask(request);
   }
 
-  /** Makes the leader's vote for itself durable. A sole voter has asked nobody for another. */
+  /**
+   * Makes the leader's vote for itself durable. A sole voter sends no vote request, which would
+   * have synced it.
+   */
   void syncVote() throws IOException {
     votes.sync(leadership.term());
   }

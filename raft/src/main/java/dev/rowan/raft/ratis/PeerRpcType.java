@@ -4,7 +4,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 
-/** Gives {@link PeerRpc} to Ratis, which makes this object by reflection, from the class name. */
+/** Gives {@link PeerRpc} to Ratis, which creates this object by reflection, from the class name. */
 public final class PeerRpcType implements RpcType {
   public static final String FACTORY = "rowan.peers";
 

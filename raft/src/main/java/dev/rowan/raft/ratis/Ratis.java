@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Apache Ratis with its adapters: starts it, brings it other members' messages, and closes it. */
+/** Apache Ratis with its adapters: starts it, passes it other members' messages, and closes it. */
 public final class Ratis implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Ratis.class);
 
@@ -68,7 +68,7 @@ public final class Ratis implements AutoCloseable {
   /** Guarded by this object. */
   private @Nullable Thread closing;
 
-  /** Receives what happens in Ratis. No method may wait. */
+  /** Receives Ratis' events. No method may wait. */
   public interface Events {
     /** An entry was applied or skipped. {@code header} is null for Ratis' own entries. */
     void applied(LogPosition position, @Nullable EntryHeader header);
@@ -83,7 +83,7 @@ public final class Ratis implements AutoCloseable {
     void failed(Throwable cause);
   }
 
-  /** What Ratis needs of its member. */
+  /** The parts of the member that Ratis needs. */
   public record Surroundings(
       RaftConfig config,
       RaftFolder folder,
@@ -93,7 +93,7 @@ public final class Ratis implements AutoCloseable {
       RaftMeasures measures,
       Events events) {}
 
-  /** Makes Ratis, which doesn't run yet. */
+  /** Creates Ratis without starting it. */
   public Ratis(Surroundings around, Leadership leadership, RaftStateMachine machine, FoundLog found)
       throws IOException {
     RaftConfig config = around.config;
@@ -153,7 +153,7 @@ public final class Ratis implements AutoCloseable {
     retention.deleteThrough(applier.persisted().index());
   }
 
-  /** Does what is due. Called by the Raft thread, once a heartbeat. */
+  /** Runs the periodic work. Called by the Raft thread, once a heartbeat. */
   public void tick() {
     rpc.updateAddresses();
     votes.warnIfAwaitingData();
@@ -285,7 +285,10 @@ public final class Ratis implements AutoCloseable {
     }
   }
 
-  /** Ratis hangs if it evicts entries from its cache while it closes. Then it is left alone. */
+  /**
+   * Ratis hangs if it evicts entries from its cache while it closes. This method then gives up
+   * waiting.
+   */
   @Override
   public void close() {
     applier.close();

@@ -56,7 +56,8 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, entry);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(entry.getSize() + ENTRY_OVERHEAD_BYTES));
-    // Ratis would wait for room while it holds the log's lock. Proposals limits what waits.
+    // Ratis would wait for room while it holds the log's lock. Proposals limits the waiting
+    // entries.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
     RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
@@ -92,10 +93,10 @@ final class RatisProperties {
   }
 
   private static void unused(RaftProperties properties) {
-    // It would add an entry and an fsync to each commit.
+    // Log metadata would add an entry and an fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    // It is for several appends at a time, and the Appender sends one. It costs two thread
-    // switches.
+    // Composing helps with concurrent appends, but the Appender sends one at a time. It costs two
+    // thread switches.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // Nothing is sent twice here, so Ratis need not remember requests.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ONE_SECOND);

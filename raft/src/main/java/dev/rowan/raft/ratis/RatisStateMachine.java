@@ -27,9 +27,9 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives committed entries to the {@link Applier}, on Ratis' thread {@code …-StateMachineUpdater}.
+ * Passes committed entries to the {@link Applier}, on Ratis' thread {@code …-StateMachineUpdater}.
  *
- * <p>The "latest snapshot" that Ratis asks for is only the position up to which the state is
+ * <p>The "latest snapshot" that Ratis requests is only the position up to which the state is
  * durable. After a start Ratis applies entries from there. A file is written when a member needs
  * one.
  */
@@ -136,7 +136,7 @@ final class RatisStateMachine extends BaseStateMachine {
     events.failed(cause);
   }
 
-  /** Makes a call of Ratis in which it may take a snapshot. */
+  /** Runs a call to Ratis during which Ratis may accept a snapshot. */
   <T> T offer(ReceivedState snapshot, LogEntryProto there, CheckedSupplier<T, IOException> call)
       throws IOException {
     members.put(there.getIndex(), there);

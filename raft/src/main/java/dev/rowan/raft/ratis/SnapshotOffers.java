@@ -22,10 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers a leader whose log begins behind this member's, and fetches its snapshot.
+ * Answers a leader whose log begins after the end of this member's, and fetches its snapshot.
  *
- * <p>Ratis learns of the snapshot only once it is here. While Ratis waits for one, it rejects all
- * entries, also those of a new leader that will never offer a snapshot.
+ * <p>Ratis is notified of the snapshot only after it has arrived. While Ratis waits for a snapshot,
+ * it rejects all entries. That includes the entries of a new leader that will never offer a
+ * snapshot.
  *
  * <p>Used by the thread that calls Ratis.
  */
@@ -71,7 +72,7 @@ final class SnapshotOffers {
 
   InstallSnapshotReplyProto answer(long leader, InstallSnapshotRequestProto offer)
       throws IOException {
-    // Ratis would take the leader's newest members at once, committed or not.
+    // Ratis would adopt the leader's newest members at once, committed or not.
     InstallSnapshotRequestProto bare =
         offer.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
     InstallSnapshotReplyProto reply = toRatis(bare);
@@ -131,7 +132,10 @@ final class SnapshotOffers {
     return fetched != null;
   }
 
-  /** Deletes a snapshot that entries have overtaken. It proves that they are committed. */
+  /**
+   * Deletes a snapshot that entries have overtaken. The snapshot proves that those entries are
+   * committed.
+   */
   void discardIfNeedless() {
     SnapshotFiles.Fetched copy = fetched;
     if (copy == null) {
@@ -166,7 +170,8 @@ final class SnapshotOffers {
     InstallSnapshotReplyProto reply = machine.offer(copy.state(), members, () -> toRatis(offer));
     if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED) {
       fetched = null;
-      // In a second offer, because Ratis rejects members that don't include the leader.
+      // Send the members in a second offer, because Ratis rejects members that don't include the
+      // leader.
       InstallSnapshotRequestProto.Builder second = offer.toBuilder();
       second.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(index);
       var _ = toRatis(second.setLastRaftConfigurationLogEntryProto(members).build());

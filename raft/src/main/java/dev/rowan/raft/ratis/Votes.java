@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries Ratis' votes between members. Makes them durable first, and withholds those that would
+ * Sends Ratis' votes between members. Makes them durable first, and withholds those that would
  * begin an empty store while another member has data.
  *
  * <p>A member has data if its log has an entry, or if it was restored from a snapshot. In a new
@@ -104,11 +104,11 @@ public final class Votes {
     }
   }
 
-  /** Asks a voter for this member. Ratis calls it on a thread for each voter. */
+  /** Requests a vote for this member. Ratis calls it on a separate thread for each voter. */
   RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
     if (diskStalls.getAsBoolean()) {
-      // Each request would also put off the voter's own election.
+      // Each request would also postpone the voter's own election.
       throw new IOException("this member's disk doesn't answer");
     }
     if (!request.getPreVote()) {

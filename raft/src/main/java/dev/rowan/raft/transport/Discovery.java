@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the process at an address for its identity. Used by one thread, which waits. */
+/** Queries the process at an address for its identity. Used by one thread, which blocks. */
 public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int FRAME_BYTES_MAX = PeerCalls.DESCRIPTION_BYTES_MAX + 1024;
 

@@ -20,10 +20,12 @@ public final class Frame {
   /** One-way, from members of older versions: begins a stream of proposals. */
   public static final byte STREAM = 6;
 
-  /** One-way, from members of older versions: a proposal, behind its header. */
+  /** One-way, from members of older versions: a header and a proposal. */
   public static final byte PROPOSE = 7;
 
-  /** Asks the leader for the index of reads: the caller's term, or nothing from version 0.1. */
+  /**
+   * Requests the read index from the leader. The body is the caller's term; version 0.1 sends none.
+   */
   public static final byte READ_INDEX = 8;
 
   /** Whether the called member is still in this term, with the caller as its leader. */
@@ -40,7 +42,7 @@ public final class Frame {
   /** A call of the application. */
   public static final byte CALL = 15;
 
-  /** Instead of HELLO: asks for the identity of the called member. */
+  /** Instead of HELLO: requests the identity of the called member. */
   public static final byte DISCOVER = 16;
 
   /** Whether the called member has no leader either. */
@@ -64,8 +66,8 @@ public final class Frame {
   static final byte PART = 23;
 
   /**
-   * One-way, to a caller, with a lane: it cannot be dialled, and is to call back. Members of older
-   * versions ignore it, because no call has its number 0.
+   * One-way, with a lane: the caller can't be dialled, and must call back. Members of older
+   * versions ignore this frame, because no call has the number 0.
    */
   static final byte UNREACHED = 24;
 

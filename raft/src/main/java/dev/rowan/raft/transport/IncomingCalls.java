@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the calls of one connection in their order: on the Raft thread, but the application's on
- * one that may wait.
+ * Answers the calls of one connection in order. Raft's calls run on the Raft thread. The
+ * application's calls run on a thread that may block.
  */
 final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingCalls.class);
@@ -29,7 +29,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   /** Time that a caller has to identify itself before it is disconnected. */
   private static final Duration HELLO_MAX = Duration.ofSeconds(10);
 
-  /** Unread replies of a caller, in bytes: above the second number its calls aren't read. */
+  /** Limits of a caller's unread replies, in bytes. Above the high mark, its calls aren't read. */
   private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(4 << 20, 16 << 20);
 
   private final Shared shared;
@@ -46,7 +46,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   /** Used by the Raft thread. */
   private boolean secure;
 
-  /** What all connections of a member share. */
+  /** The state that all connections of a member share. */
   record Shared(
       RaftConfig config,
       int frameBytesMax,
@@ -60,7 +60,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     this.expected = expected;
   }
 
-  /** Asks the caller to call back, if it is this member. */
+  /** Sends a call-back request if the caller is {@code peerId}. */
   void askToCallBack(ChannelHandlerContext context, long peerId, Lane lane) {
     if (from == peerId && expected == 0) {
       send(context, Frame.UNREACHED, 0, Payload.ofLongs(Frame.number(lane)));
@@ -246,7 +246,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
         });
   }
 
-  /** Stops to read calls while the caller doesn't read its replies. */
+  /** Stops reading calls while the caller doesn't read its replies. */
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     context.channel().config().setAutoRead(context.channel().isWritable());

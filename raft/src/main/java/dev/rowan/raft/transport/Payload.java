@@ -18,7 +18,7 @@ public interface Payload {
 
   void write(ByteBuf out);
 
-  /** A message of Protobuf, written directly into the frame. */
+  /** A protobuf message, written directly into the frame. */
   static Payload of(MessageLite message) {
     int size = message.getSerializedSize();
     return new Payload() {

@@ -8,13 +8,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that waits for its reply. Any thread; the event loop brings the reply.
+ * A call that waits for its reply. Any thread; the event loop delivers the reply.
  *
- * <p>A failed call was either never sent, and never will be, or it isn't known whether the other
- * member carried it out.
+ * <p>A failed call has one of two outcomes. Either it was never sent and never will be, or the
+ * other member may have executed it.
  */
 final class PeerCall<T> {
-  /** Most bytes of a reply in parts. No client takes a larger answer. */
+  /** Most bytes of a reply in parts. No client accepts a larger response. */
   private static final int REPLY_BYTES_MAX = 1 << 30;
 
   private enum State {
@@ -49,7 +49,7 @@ final class PeerCall<T> {
     return state.compareAndSet(State.WAITING, State.SENT);
   }
 
-  /** Ends the call because the connection is gone or the time is over. */
+  /** Ends the call because the connection is gone or the call timed out. */
   void fail(String why) {
     State before = state.getAndSet(State.OVER);
     if (before != State.OVER && !future.isDone()) {

@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutionException;
 public final class PeerError extends IOException {
   /** The kind of failure. */
   public enum Code {
-    /** The connection failed. Whether the call was carried out isn't known. */
+    /** The connection failed. Whether the call was executed isn't known. */
     UNREACHABLE(1),
     /** The member doesn't lead. Nothing was done. */
     NOT_LEADER(2),

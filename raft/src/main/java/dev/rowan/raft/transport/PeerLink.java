@@ -24,7 +24,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another member. It is never repaired; {@link PeerRoute} makes the next one. Any
+ * A connection to another member. It is never repaired; {@link PeerRoute} opens the next one. Any
  * thread; nothing waits.
  */
 public final class PeerLink implements AutoCloseable {
@@ -151,7 +151,7 @@ public final class PeerLink implements AutoCloseable {
   }
 
   /**
-   * Calls the other member. The Raft thread completes the future, also when the time is over.
+   * Calls the other member. The Raft thread completes the future, also after a timeout.
    *
    * @param decoder reads the reply's body, which is valid during the call only
    */
@@ -257,7 +257,7 @@ public final class PeerLink implements AutoCloseable {
     try {
       frame = Frame.encode(channel.alloc(), kind, number, body);
     } catch (OutOfMemoryError e) {
-      // Of Netty's own limit. The caller tries again.
+      // Netty's own memory limit is reached. The caller retries.
       fail(number, "no memory for a message: " + e.getMessage());
       return channel.newFailedFuture(e);
     }

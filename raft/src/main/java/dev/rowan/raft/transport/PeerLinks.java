@@ -42,7 +42,7 @@ public final class PeerLinks implements AutoCloseable {
     listensSecurely = config.listensSecurely();
   }
 
-  /** Sets a member's address in Raft's set. Those of the directory count more. */
+  /** Sets a member's address in Raft's set. The directory's addresses take precedence. */
   public void address(long peerId, String address) {
     if (config.tls() != null) {
       config.tls().expect(address);
@@ -86,7 +86,7 @@ public final class PeerLinks implements AutoCloseable {
     return fresh(peerId, address, config.timing().election());
   }
 
-  /** Such a connection to a member that may take longer to confirm its identity. */
+  /** A connection for a transfer, to a member that may take longer to confirm its identity. */
   public PeerLink fresh(long peerId, String address, Duration greetingMax) {
     PeerRoute route = route(peerId, address);
     route.place(address);
@@ -153,7 +153,7 @@ public final class PeerLinks implements AutoCloseable {
     return listensSecurely;
   }
 
-  /** False once the quorum's change to TLS is over, as far as this member can tell. */
+  /** False once this member knows that the quorum's change to TLS is complete. */
   boolean admitsPlain() {
     return !listensSecurely || !config.directory().allSecure();
   }
@@ -179,7 +179,7 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Takes a connection that a member opened for this one's calls. Runs on the Raft thread.
+   * Adopts a connection that a member opened for this one's calls. Runs on the Raft thread.
    *
    * @param frames the connection's handler, which is replaced
    * @return false if it isn't needed, or proves less about the member than dialling would

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Looks up the names of other members on threads that may wait. Netty's default does it on the
- * event loop, which is the Raft thread: a name server that doesn't answer would cost the leader. Of
- * several addresses, it takes one that answers.
+ * Resolves other members' names on threads that may block. Netty's default resolver uses the event
+ * loop, which is the Raft thread. An unresponsive name server would then cost the leader its
+ * leadership. If a name has several addresses, this resolver picks one that accepts connections.
  */
 final class PeerNames extends AbstractAddressResolver<InetSocketAddress> {
   static final AddressResolverGroup<InetSocketAddress> GROUP =

@@ -58,7 +58,7 @@ final class PeerRoute {
 
   private volatile String place;
 
-  /** Counts up to the next address when one fails. */
+  /** Advances to the next address when one fails. */
   private int turn;
 
   private boolean closed;
@@ -187,8 +187,8 @@ final class PeerRoute {
   }
 
   /**
-   * A connection for a transfer, which the caller closes. It is the lane for large messages if the
-   * member isn't at its addresses.
+   * A connection for a transfer, which the caller closes. Returns the lane for large messages if
+   * the member can't be dialled at its addresses.
    */
   synchronized PeerLink fresh(Duration greetingMax) {
     PeerLink shared = large.link;
@@ -209,7 +209,7 @@ final class PeerRoute {
     return made;
   }
 
-  /** Takes a connection that the member opened. Returns false if the lane has one that works. */
+  /** Adopts a connection that the member opened. Returns false if the lane has one that works. */
   synchronized boolean calledBack(Lane lane, Supplier<PeerLink> link) {
     Slot slot = slot(lane);
     if (closed || slot.works()) {

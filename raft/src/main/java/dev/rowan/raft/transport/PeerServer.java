@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Accepts connections of other members, and opens some for their calls. Any thread. */
+/**
+ * Accepts connections of other members, and opens call-back connections for members that can't dial
+ * this one. Any thread.
+ */
 public final class PeerServer implements AutoCloseable {
   private final RaftConfig config;
   private final PeerThreads threads;
@@ -31,7 +34,7 @@ public final class PeerServer implements AutoCloseable {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final List<Channel> listening = new ArrayList<>();
 
-  /** The connections for calling back that are being made. Used by the Raft thread. */
+  /** The call-back connections that are being opened. Used by the Raft thread. */
   private final Set<CallBack> callingBack = new HashSet<>();
 
   private volatile PeerService service = rejecting("the member is starting");
@@ -117,7 +120,9 @@ public final class PeerServer implements AutoCloseable {
     service = rejecting("the member is stopping");
   }
 
-  /** Asks a member to call back, over each of its connections: some may be dead. */
+  /**
+   * Sends a call-back request to a member. Uses each of its connections, because some may be dead.
+   */
   void askToCallBack(long peerId, Lane lane) {
     for (Channel channel : open) {
       ChannelHandlerContext context = channel.pipeline().context(IncomingCalls.class);

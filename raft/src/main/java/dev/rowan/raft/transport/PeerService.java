@@ -14,7 +14,7 @@ public interface PeerService {
   }
 
   /**
-   * Carries out a call. One thread makes the calls of a connection, in their order.
+   * Executes a call. One thread runs the calls of a connection, in their order.
    *
    * @param body valid until this returns
    * @return the reply's body; null for a one-way call

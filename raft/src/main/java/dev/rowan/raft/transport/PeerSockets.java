@@ -74,7 +74,10 @@ final class PeerSockets {
         .connect(forNetty(target));
   }
 
-  /** If TCP gets no acknowledgement for twice so long, a new connection may take another route. */
+  /**
+   * Closes the connection after two election timeouts without a TCP acknowledgement. A new
+   * connection may take another route.
+   */
   static void limitSilence(Channel channel, Duration election) {
     if (channel instanceof EpollSocketChannel) {
       channel
@@ -120,7 +123,7 @@ final class PeerSockets {
     return failure instanceof ConnectException || address.place().startsWith(PeerAddress.UNIX);
   }
 
-  /** Listens, and waits until that has begun. */
+  /** Binds a listener, and blocks until it is bound. */
   static Channel listen(EventLoopGroup loops, SocketAddress address, ChannelHandler connections)
       throws IOException {
     boolean epoll = Epoll.isAvailable();

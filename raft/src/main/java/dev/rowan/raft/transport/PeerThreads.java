@@ -17,13 +17,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of this module. Ratis makes its own.
+ * The threads of this module. Ratis creates its own.
  *
  * @param raft serves all connections and timeouts; never waits
- * @param ratis makes the calls of Ratis that may wait for its lock or for the disk, in their order
+ * @param ratis runs the calls to Ratis that may block on its lock or on the disk, in order
  * @param store stores applied entries once they have waited long enough
- * @param asked carry out the application's calls, each connection's in their order, so that these
- *     don't delay Raft
+ * @param asked run the application's calls, so that these don't delay Raft. The calls of one
+ *     connection run in order
  * @param transfers write, send, fetch and check snapshots
  */
 public record PeerThreads(
@@ -63,7 +63,7 @@ public record PeerThreads(
     return Thread.ofVirtual().name("rowan-lookup");
   }
 
-  /** An event loop for a process that is no member yet. The caller shuts it down. */
+  /** An event loop for a process that isn't a member yet. The caller shuts it down. */
   static EventLoopGroup loop() {
     return loop(named("rowan-peers"));
   }

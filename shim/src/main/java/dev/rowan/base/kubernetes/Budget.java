@@ -6,8 +6,8 @@ import com.google.gson.JsonPrimitive;
 import java.time.Duration;
 
 /**
- * The limits for decoding or printing one value. Readers make the nodes of their trees here, so
- * that each node is counted. Every method throws a {@link LimitException} beyond a limit. Not
+ * The limits for decoding or printing one value. Readers create their nodes through this class,
+ * which counts each one. Every method throws a {@link LimitException} beyond a limit. Not
  * thread-safe.
  */
 final class Budget {
@@ -15,7 +15,8 @@ final class Budget {
   static final int VALUE_BYTES_MAX = 8 << 20;
 
   /**
-   * Levels of a tree. Real schemas have some 40. These take half of a thread's stack of 512 KiB.
+   * Levels of a tree. Real schemas have about 40. This many levels take half of a thread's stack of
+   * 512 KiB.
    */
   static final int DEPTH_MAX = 320;
 
@@ -28,7 +29,7 @@ final class Budget {
   /** The other limits end the work far sooner, unless a parser has a slow case. */
   static final Duration TIME_MAX = Duration.ofSeconds(10);
 
-  /** JSON within protobuf shares the stack with it. Both limits on levels divide this number. */
+  /** JSON within protobuf shares the stack with it. Both depth limits divide this number. */
   private static final int STACK_PARTS = 1600;
 
   // Bytes of heap that Gson's nodes take, with the reference to them.
@@ -113,7 +114,7 @@ final class Budget {
     return new JsonPrimitive(value);
   }
 
-  /** A number of JSON. It keeps its digits: no exponent is multiplied out. */
+  /** Creates a JSON number. It keeps its digits: the exponent is not expanded. */
   JsonPrimitive number(String json) {
     if (GoText.isShortInteger(json)) {
       return number(Long.valueOf(json));

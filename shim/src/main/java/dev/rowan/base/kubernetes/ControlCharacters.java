@@ -6,7 +6,7 @@ import java.util.function.IntFunction;
 public final class ControlCharacters {
   private ControlCharacters() {}
 
-  /** C0, DEL, C1, the separators of lines and paragraphs, and Unicode's Bidi_Control. */
+  /** C0, DEL, C1, the line and paragraph separators, and Unicode's Bidi_Control. */
   static boolean contains(int c) {
     return Character.isISOControl(c)
         || c == 0x061C
@@ -16,7 +16,7 @@ public final class ControlCharacters {
         || (c >= 0x2066 && c <= 0x2069);
   }
 
-  /** Replaces each of them in a text. */
+  /** Replaces each control character in a text. */
   public static String replace(String text, IntFunction<String> replacement) {
     StringBuilder replaced = new StringBuilder();
     int from = 0;

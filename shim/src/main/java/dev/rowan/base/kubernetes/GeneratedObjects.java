@@ -4,13 +4,13 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 
 /**
- * Objects that Kubernetes makes itself, or that only record or order something: to apply them again
- * is useless, rejected or harmful.
+ * Recognises objects that Kubernetes generates, and objects that are only records or requests.
+ * Applying them again is useless, rejected or harmful.
  */
 final class GeneratedObjects {
   private static final Set<String> KINDS =
       Set.of(
-          // What happened, who leads, and what nodes and drivers report.
+          // Events, leases, and the reports of nodes and drivers.
           "Event",
           "Lease",
           "LeaseCandidate",
@@ -22,7 +22,7 @@ final class GeneratedObjects {
           // Addresses that kube-apiserver has given to Services.
           "IPAddress",
           "RangeAllocation",
-          // Requests, which would be carried out once more.
+          // Requests, which would run again.
           "CertificateSigningRequest",
           "Eviction",
           "EvictionRequest",
@@ -64,7 +64,8 @@ final class GeneratedObjects {
           isOfApiserver(object)
               || Json.text(labels, "endpointslice.kubernetes.io/managed-by")
                   .endsWith("-controller.k8s.io");
-      // Made for one pod, which doesn't start if the claim of its ephemeral volume isn't its own.
+      // Generated for one pod. A pod doesn't start unless it owns the claim of its ephemeral
+      // volume.
       case "PersistentVolumeClaim", "ResourceClaim" -> object.controller().kind().equals("Pod");
       case "PersistentVolume" -> isWithoutDisk(tree);
       case "Pod" -> annotations.has("kubernetes.io/config.mirror") || hasEnded(tree);
@@ -77,7 +78,10 @@ final class GeneratedObjects {
     };
   }
 
-  /** Every namespace gets one. It is kept if somebody has changed it. */
+  /**
+   * Whether this is the default account that every namespace gets. A modified one stays in the
+   * manifests.
+   */
   private static boolean isPlainDefault(
       KubernetesObject account, JsonObject tree, JsonObject labels, JsonObject annotations) {
     return account.name().equals("default")
@@ -87,7 +91,7 @@ final class GeneratedObjects {
         && !tree.has("automountServiceAccountToken");
   }
 
-  /** Made for an account by versions before 1.24, such as default-token-x7k2p. */
+  /** Whether Kubernetes before 1.24 generated this token Secret, such as default-token-x7k2p. */
   private static boolean isTokenOfAccount(
       KubernetesObject secret, JsonObject tree, JsonObject annotations) {
     String account = Json.text(annotations, "kubernetes.io/service-account.name");
@@ -106,8 +110,8 @@ final class GeneratedObjects {
   }
 
   /**
-   * Whether a pod has ended, and would do its work once more. The kubelet also ends each pod that
-   * somebody deletes, but a pod that always restarts was running until then.
+   * Whether a pod has finished, and would repeat its work. The kubelet also ends every deleted pod.
+   * But a pod that always restarts was running until its deletion.
    */
   private static boolean hasEnded(JsonObject pod) {
     String phase = Json.text(Json.object(pod, "status"), "phase");

@@ -9,12 +9,12 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** Texts that Go makes of times, durations and numbers. */
+/** Formats times, durations and numbers as Go does. */
 final class GoText {
-  /** The first second of year 1: Go's time without a value. */
+  /** The first second of year 1: Go's zero time. */
   private static final long NO_TIME = -62_135_596_800L;
 
-  /** Of Go's int64 and uint64. */
+  /** The range of Go's int64 and uint64. */
   private static final BigDecimal INTEGER_MIN = BigDecimal.valueOf(Long.MIN_VALUE);
 
   private static final BigDecimal INTEGER_MAX = new BigDecimal("18446744073709551615");
@@ -26,7 +26,7 @@ final class GoText {
 
   private GoText() {}
 
-  /** Whether a number of JSON is an integer that surely fits into a long. */
+  /** Whether a JSON number is an integer that certainly fits into a long. */
   static boolean isShortInteger(String json) {
     if (json.length() > LONG_DIGITS) {
       return false;
@@ -80,7 +80,7 @@ final class GoText {
     return number.stripTrailingZeros().toPlainString();
   }
 
-  /** A number of JSON as YAML: integers in full, others such as 1.5 and 1.5e+06. */
+  /** A JSON number as YAML: integers in full, others such as 1.5 and 1.5e+06. */
   static String number(String json) {
     if (isShortInteger(json)) {
       return Long.toString(Long.parseLong(json));

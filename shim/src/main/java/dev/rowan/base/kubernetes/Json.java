@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Trees of JSON. Reading throws a {@link LimitException} beyond a limit. */
+/** Reads JSON trees. Reading throws a {@link LimitException} beyond a limit. */
 final class Json {
-  /** Levels that are skipped on the way to an object's name. Kubernetes accepts no more. */
+  /** Most levels that the search for an object's name skips. Kubernetes accepts no more. */
   private static final int SKIPPED_DEPTH_MAX = 10_000;
 
   private static final Set<String> TYPE = Set.of("apiVersion", "kind");
@@ -100,10 +100,10 @@ final class Json {
   }
 
   /**
-   * Reads what identifies an object, without a tree of its other fields.
+   * Reads the fields that identify an object, without a tree of its other fields.
    *
    * @param json begins with a brace
-   * @param head receives the fields; after a failure, it has those that came before
+   * @param head receives the fields; after a failure, it has the fields that were read so far
    * @throws IOException if the value isn't JSON
    */
   static void readHead(ByteString json, JsonObject head) throws IOException {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Immutable.
  */
 public final class KubernetesObject {
-  /** Before a message of the type runtime.Unknown, which contains the object's own. */
+  /** The prefix of a runtime.Unknown message, which wraps the object's own message. */
   static final ByteString PROTOBUF = ByteString.copyFrom(new byte[] {'k', '8', 's', 0});
 
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
@@ -38,7 +38,7 @@ public final class KubernetesObject {
   private final Metadata metadata;
   private final Format format;
 
-  /** The object's message or text, or what is encrypted. */
+  /** The object's message or text, or the encrypted value. */
   private final ByteString content;
 
   /** Empty if it isn't known. */
@@ -129,7 +129,10 @@ public final class KubernetesObject {
     return type;
   }
 
-  /** A text beyond a limit is an object if its kind came first. So is a damaged Secret. */
+  /**
+   * A text beyond a limit counts as an object if its kind was read before the limit. A damaged
+   * Secret counts as an object too.
+   */
   private static @Nullable KubernetesObject ofText(ByteString key, ByteString text, Format format) {
     JsonObject head = new JsonObject();
     boolean damaged = false;
@@ -142,7 +145,7 @@ public final class KubernetesObject {
     } catch (IOException e) {
       damaged = true;
     } catch (LimitException e) {
-      // Printing meets the limit again, and names it.
+      // Printing reaches the limit again, and names it.
     }
     String apiVersion = ServedVersion.of(Json.text(head, "apiVersion"));
     String kind = Json.text(head, "kind");
@@ -174,7 +177,9 @@ public final class KubernetesObject {
     return metadata.name();
   }
 
-  /** Tells an object from a later one of the same name. Empty if the object is encrypted. */
+  /**
+   * Distinguishes an object from a later one of the same name. Empty if the object is encrypted.
+   */
   public String uid() {
     return metadata.uid();
   }
@@ -184,7 +189,7 @@ public final class KubernetesObject {
     return format == Format.ENCRYPTED ? provider(content) : null;
   }
 
-  /** Whether its values are hidden unless a user asks for them. */
+  /** Whether its values are hidden unless a user requests them. */
   public boolean isSecret() {
     return format != Format.ENCRYPTED && (is("", "Secret") || Lookalikes.isAtSecretKey(key, this));
   }
@@ -195,9 +200,9 @@ public final class KubernetesObject {
   }
 
   /**
-   * The object as kubectl prints it, but without its resourceVersion, which isn't in the value: it
-   * is the revision. An object that is damaged or beyond a limit is shown as it is stored, with a
-   * comment that says why.
+   * The object as kubectl prints it, but without its resourceVersion. That field is the revision,
+   * and isn't stored in the value. An object that is damaged or beyond a limit is shown as it is
+   * stored, with a comment that says why.
    *
    * @param showSecrets whether the values of Secrets are shown
    */
@@ -228,7 +233,7 @@ public final class KubernetesObject {
     return content.size();
   }
 
-  /** What identifies the object and its controller, without the rest. */
+  /** A copy with only the identity of the object and of its controller. */
   public KubernetesObject withoutValue() {
     return new KubernetesObject(apiVersion, kind, metadata, format, ByteString.EMPTY, key);
   }
@@ -238,7 +243,7 @@ public final class KubernetesObject {
     return metadata.controller();
   }
 
-  /** Whether it is of a kind of any version of an API group; "" is the group of Pods. */
+  /** Whether the object has this API group and kind, in any version. The group of Pods is "". */
   boolean is(String group, String ofKind) {
     return kind.equals(ofKind) && group().equals(group);
   }

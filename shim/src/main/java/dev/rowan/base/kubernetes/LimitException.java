@@ -1,6 +1,9 @@
 package dev.rowan.base.kubernetes;
 
-/** A value is beyond a limit. The message completes "because", and has no text of the value. */
+/**
+ * A value exceeds a limit. The message completes a sentence after "because", and never quotes the
+ * value.
+ */
 public final class LimitException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

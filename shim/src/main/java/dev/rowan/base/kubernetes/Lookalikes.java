@@ -6,10 +6,10 @@ import java.util.regex.Pattern;
 
 /**
  * Recognises objects and Secrets that can't be decoded, by their keys and bytes: those in CBOR,
- * damaged ones, and those beyond a limit. In doubt, a value is a Secret.
+ * damaged ones, and those beyond a limit. In doubt, a value counts as a Secret.
  */
 public final class Lookalikes {
-  /** Begins what kube-apiserver stores with CBORServingAndStorage. */
+  /** The prefix of the values that kube-apiserver stores with CBORServingAndStorage. */
   static final ByteString CBOR = ByteString.fromHex("d9d9f7");
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
@@ -31,7 +31,7 @@ public final class Lookalikes {
 
   private Lookalikes() {}
 
-  /** Whether a value that is no {@link KubernetesObject} must be hidden. */
+  /** Whether a value that isn't a {@link KubernetesObject} must be hidden. */
   public static boolean mayBeSecret(ByteString key, ByteString value) {
     if (key.startsWith(SECRETS)) {
       return !value.isEmpty();
@@ -50,7 +50,7 @@ public final class Lookalikes {
             && (text.contains("data") || text.contains("stringData")));
   }
 
-  /** Whether an object of another kind is where Secrets are: its kind may be what is damaged. */
+  /** Whether an object of another kind has a Secret's key. Its kind may be damaged. */
   static boolean isAtSecretKey(ByteString key, KubernetesObject object) {
     return key.startsWith(SECRETS)
         || (SECRET_KEY.matcher(characters(key)).find()

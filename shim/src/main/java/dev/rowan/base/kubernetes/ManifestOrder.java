@@ -2,7 +2,7 @@ package dev.rowan.base.kubernetes;
 
 import java.util.List;
 
-/** The order in which objects are applied: each after those that it refers to. */
+/** The order in which objects are applied: each after the objects that it refers to. */
 final class ManifestOrder {
   private static final List<String> FIRST =
       List.of(
@@ -45,7 +45,7 @@ final class ManifestOrder {
           "CronJob",
           "HorizontalPodAutoscaler");
 
-  /** These may reject or change what is applied after them, or need a workload that runs. */
+  /** These kinds may reject or change later objects, or need a running workload. */
   private static final List<String> LAST =
       List.of(
           "APIService",
@@ -58,7 +58,7 @@ final class ManifestOrder {
 
   private ManifestOrder() {}
 
-  /** Custom resources are between the two lists, and kinds that neither has. */
+  /** Custom resources and unlisted kinds rank between the two lists. */
   static int rank(KubernetesObject object) {
     if (!object.isBuiltIn()) {
       return FIRST.size();

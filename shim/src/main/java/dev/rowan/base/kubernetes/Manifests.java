@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manifests that bring objects back by {@code kubectl apply}. What Kubernetes makes itself is left
- * out: fields that it assigns, and objects whose controller is among the others. Not thread-safe.
+ * Manifests that restore objects through {@code kubectl apply}. They omit the fields that
+ * Kubernetes assigns, and the objects that an included controller recreates. Not thread-safe.
  */
 public final class Manifests {
   private static final Comparator<KubernetesObject> ORDER =
@@ -40,19 +40,19 @@ public final class Manifests {
   /** Uids of objects that exist already. */
   private final Set<String> existing = new HashSet<>();
 
-  /** The same objects by {@link #place}. One that was made again has another uid than before. */
+  /** The same objects by {@link #place}. A recreated object has a new uid. */
   private final Set<String> existingPlaces = new HashSet<>();
 
-  /** Uids of these, and of those that the manifests bring back. */
+  /** Uids of the existing objects, and of the objects that the manifests restore. */
   private final Set<String> present = new HashSet<>();
 
   /**
-   * Names of the PersistentVolumes that the manifests bring back. Claims lose any other volume: if
-   * it exists, it is still bound to the deleted claim.
+   * Names of the PersistentVolumes that the manifests restore. A claim loses its reference to any
+   * other volume, because such a volume is gone or still bound to the deleted claim.
    */
   private final Set<String> volumes = new HashSet<>();
 
-  /** Services that select pods, as namespace/name: a controller keeps their Endpoints. */
+  /** Services that select pods, as namespace/name: a controller maintains their Endpoints. */
   private final Set<String> services = new HashSet<>();
 
   private long bytes;
@@ -66,7 +66,8 @@ public final class Manifests {
   private final Set<String> unreadable = new TreeSet<>();
 
   /**
-   * @param showSecrets whether Secrets have their values. Without, kube-apiserver rejects them.
+   * @param showSecrets whether Secrets have their values. kube-apiserver rejects a Secret without
+   *     its values.
    */
   public Manifests(boolean showSecrets) {
     this.showSecrets = showSecrets;
@@ -90,8 +91,8 @@ public final class Manifests {
   }
 
   /**
-   * Notes an object to bring back without keeping it. Once all others are known, the caller adds it
-   * unless it {@link #isControlled}.
+   * Registers an object to bring back, but doesn't hold it. Once all other objects are known, the
+   * caller adds it unless it {@link #isControlled}.
    */
   public void expect(KubernetesObject object) {
     markPresent(object);
@@ -101,7 +102,10 @@ public final class Manifests {
     }
   }
 
-  /** Notes a wanted value that is no {@link KubernetesObject}. A comment says if it may be one. */
+  /**
+   * Skips a value that isn't a {@link KubernetesObject}. A comment mentions the value if it looks
+   * like an object.
+   */
   public void skip(ByteString key, ByteString value) {
     if (value.startsWith(Lookalikes.CBOR)) {
       inCbor++;
@@ -110,20 +114,22 @@ public final class Manifests {
     }
   }
 
-  /** Bytes of the objects and names that are kept. */
+  /** Bytes of the objects and names in memory. */
   public long bytes() {
     return bytes;
   }
 
   /**
-   * Notes an object that exists where the manifests will be applied. Owner references to it stay.
-   * All others are dropped, since an object that is made again has another uid.
+   * Registers an object that exists in the target cluster. Owner references to it stay. All other
+   * owner references are dropped, because a recreated object has a new uid.
    */
   public void addOwner(KubernetesObject object) {
     addCounted(existing, object.uid());
   }
 
-  /** Notes an object that exists, as {@link #addOwner} does, and leaves out what it makes. */
+  /**
+   * Registers an existing object as {@link #addOwner} does, and omits the objects that it controls.
+   */
   public void addExisting(KubernetesObject object) {
     addOwner(object);
     addCounted(existingPlaces, place(object.kind(), object.namespace(), object.name()));
@@ -151,11 +157,11 @@ public final class Manifests {
   }
 
   /**
-   * The documents of a YAML stream, in the order to apply them: each ends with a line break, and
-   * {@code ---} belongs between them. They are made one by one as the stream is read.
+   * The documents of a YAML stream, in the order to apply them. Each ends with a line break, and
+   * the caller puts {@code ---} between them. The stream prints each document on demand.
    */
   public Stream<String> documents() {
-    // A stream that sorts would make all documents before its iterator returns the first.
+    // A stream that sorts would print all documents before its iterator returns the first.
     objects.sort(ORDER);
     return Stream.concat(
         objects.stream().map(this::document).filter(Objects::nonNull), leftOut().stream());
@@ -195,7 +201,7 @@ public final class Manifests {
     }
     boolean hidden = !showSecrets && object.isSecret();
     if (hidden) {
-      SecretValues.hideCopies(tree); // first, because a token is among the fields that go
+      SecretValues.hideCopies(tree); // first, because the next step removes the token
     }
     ServerFields.remove(object, tree);
     ServedVersion.replace(tree);
@@ -221,10 +227,7 @@ public final class Manifests {
     return "# Left out, because " + reason + ": " + line + "\n";
   }
 
-  /**
-   * Whether an object has a controller that makes it again. What holds data of its own isn't left
-   * to it.
-   */
+  /** Whether a controller recreates the object. False for kinds that hold their own data. */
   public static boolean isRecreatedByController(KubernetesObject object) {
     return !object.controller().uid().isEmpty()
         && !object.is("", "Secret")
@@ -232,7 +235,7 @@ public final class Manifests {
         && !object.is("", "PersistentVolumeClaim");
   }
 
-  /** Whether the controller that makes the object again exists, or comes back too. */
+  /** Whether the controller that recreates the object exists, or is among the manifests. */
   public boolean isControlled(KubernetesObject object) {
     Metadata.Controller controller = object.controller();
     return isRecreatedByController(object)

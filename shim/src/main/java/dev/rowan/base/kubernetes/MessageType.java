@@ -17,7 +17,7 @@ record MessageType(List<Field> fields) {
     MAP
   }
 
-  /** What a single value is. */
+  /** The type of a single value. */
   enum Kind {
     STRING,
     INTEGER,

@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The protobuf messages of Kubernetes' API, from types.txt. {@code
- * integration-tests/go/cmd/kubetypes} writes that file and describes its format. It is read when
- * the first object is decoded, and a message is parsed when the first object has it. Safe for
- * concurrent use.
+ * integration-tests/go/cmd/kubetypes} writes that file and describes its format. The file is read
+ * on first use, and each message is parsed on its first use. Safe for concurrent use.
  */
 final class MessageTypes {
   private static final int OBJECT_META = 0;

@@ -6,14 +6,14 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
-/** What identifies an object, and the object that controls it. Empty where there is none. */
+/** The identity of an object and of its controller. Missing fields are empty. */
 record Metadata(String namespace, String name, String uid, Controller controller) {
   static final Metadata NONE = new Metadata("", "", "", new Controller("", "", ""));
 
   /** Characters. Kubernetes' names have up to 253. */
   private static final int NAME_CHARS_MAX = 512;
 
-  /** The owner that makes an object, and makes it again after a deletion. */
+  /** The owner that creates an object, and recreates it after a deletion. */
   record Controller(String kind, String name, String uid) {}
 
   static Metadata of(JsonObject metadata) {
@@ -31,7 +31,7 @@ record Metadata(String namespace, String name, String uid, Controller controller
             name(controller, "kind"), name(controller, "name"), name(controller, "uid")));
   }
 
-  /** A field that names something, cut to a length that may stay in memory and in comments. */
+  /** Reads a name, and truncates it so that it may stay in memory and in comments. */
   static String name(JsonObject from, String field) {
     return cut(Json.text(from, field));
   }

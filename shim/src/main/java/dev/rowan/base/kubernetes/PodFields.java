@@ -6,13 +6,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Removes what kube-apiserver and the scheduler add to a pod that has no controller. */
+/** Removes the fields that kube-apiserver and the scheduler add to a pod that has no controller. */
 final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
   /**
-   * The node may be gone. Ephemeral containers are rejected, and so are values that the pod's
-   * classes no longer have.
+   * The pod's node may no longer exist. kube-apiserver rejects ephemeral containers, and values
+   * that no longer match the pod's classes.
    */
   private static final Set<String> FIELDS =
       Set.of(
@@ -43,7 +43,10 @@ final class PodFields {
     without(spec, "volumes", tokens, "");
   }
 
-  /** Removes elements with one of the names and the path, and the list with its last one. */
+  /**
+   * Removes the elements that have one of the names and this mount path. Also removes the list if
+   * it is empty then.
+   */
   private static void without(JsonObject from, String list, Set<String> names, String path) {
     JsonArray kept = new JsonArray();
     for (JsonObject element : Json.objects(from, list)) {

@@ -17,9 +17,12 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a message of protobuf as the JSON that Kubernetes' Go types print. Not thread-safe. */
+/** Reads a protobuf message as the JSON that Kubernetes' Go types print. Not thread-safe. */
 final class ProtobufReader {
-  /** Messages in messages. Each takes a kilobyte of the stack. Only schemas nest without end. */
+  /**
+   * Most levels of nested messages. Each takes a kilobyte of the stack. Only schemas nest without a
+   * limit.
+   */
   private static final int DEPTH_MAX = 200;
 
   private static final JsonPrimitive EMPTY = new JsonPrimitive("");
@@ -38,7 +41,7 @@ final class ProtobufReader {
    * The object in a message.
    *
    * @throws IOException if the bytes aren't such a message
-   * @throws LimitException beyond a limit. Two bytes can be a message with many fields
+   * @throws LimitException beyond a limit. Two bytes can expand to a message with many fields
    */
   static JsonObject read(ByteString message, MessageType type) throws IOException {
     try {
@@ -245,7 +248,7 @@ final class ProtobufReader {
     }
   }
 
-  /** Whether Go's omitempty leaves a value out. It prints structs always. */
+  /** Whether Go's omitempty leaves a value out. Go always prints structs. */
   private static boolean isEmpty(Field field, JsonElement value) {
     if (field.count() != Count.ONE) {
       return false;

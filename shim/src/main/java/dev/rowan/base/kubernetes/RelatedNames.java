@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Finds which other objects change the manifest of an object if they exist. */
+/** Finds the other objects whose existence changes an object's manifest. */
 public final class RelatedNames {
   private RelatedNames() {}
 

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * How a text is written in YAML. It is quoted where kubectl quotes it, and also where it only looks
- * like a number or a time, such as 12e5678: some readers take that for one.
+ * The style of a text in YAML. A text is quoted wherever kubectl quotes it. It is also quoted if it
+ * only looks like a number or a time, such as 12e5678, because some parsers would convert it.
  */
 enum ScalarStyle {
   PLAIN,
@@ -15,7 +15,7 @@ enum ScalarStyle {
   DOUBLE_QUOTED,
   LITERAL;
 
-  /** Readers of YAML 1.1 take these for something else. */
+  /** YAML 1.1 parsers don't read these words as strings. */
   private static final Set<String> WORDS =
       Set.of(
           "", "~", "<<", "null", "Null", "NULL", "y", "Y", "yes", "Yes", "YES", "n", "N", "no",
@@ -23,7 +23,7 @@ enum ScalarStyle {
           "False", "FALSE", ".nan", ".NaN", ".NAN", ".inf", ".Inf", ".INF", "+.inf", "+.Inf",
           "+.INF", "-.inf", "-.Inf", "-.INF");
 
-  /** Numbers, also octal, binary and with base 60, and times. Underscores were removed before. */
+  /** Numbers, including octal, binary and base 60. The caller removes underscores first. */
   private static final Pattern NUMBER =
       Pattern.compile(
           "[-+]?(?:(?:\\.[0-9]+|[0-9]+(?:\\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?"
@@ -50,7 +50,7 @@ enum ScalarStyle {
     return hasIndicators(text) ? SINGLE_QUOTED : PLAIN;
   }
 
-  /** Whether YAML allows a character in a line, and a terminal only shows it. A tab is not. */
+  /** Whether YAML allows a character in a line, and a terminal only shows it. False for a tab. */
   static boolean isPrintable(int c) {
     return (c >= 0x20 && c <= 0x7E)
         || (c >= 0xA0 && c <= 0xD7FF && !ControlCharacters.contains(c))

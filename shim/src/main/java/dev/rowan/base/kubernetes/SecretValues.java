@@ -12,14 +12,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Hides the values of a Secret, and annotations that may hold copies of them: kubectl and operators
- * keep the whole object there, and OpenShift a token. The keys stay.
+ * Hides the values of a Secret, but not its keys. Also hides annotations that may hold copies:
+ * kubectl and operators store the whole object there, and OpenShift stores a token.
  */
 final class SecretValues {
   /** Characters of an annotation. Longer ones may be a whole object or a token. */
   private static final int ANNOTATION_MAX = 100;
 
-  /** No valid base64: nobody can apply a Secret with hidden values by mistake. */
+  /** Not valid base64, so a Secret with hidden values can't be applied by mistake. */
   private static final JsonPrimitive HIDDEN = new JsonPrimitive("(hidden)");
 
   private static final Set<String> MAPS = Set.of("data", "stringData");
@@ -62,8 +62,8 @@ final class SecretValues {
   }
 
   /**
-   * Removes the annotations that are hidden, because kube-apiserver would store the text in their
-   * place. Returns whether there were any.
+   * Removes the hidden annotations, because kube-apiserver would store the placeholder. Returns
+   * whether there were any.
    */
   static boolean removeCopies(JsonObject secret) {
     JsonObject metadata = Json.object(secret, "metadata");
@@ -88,8 +88,8 @@ final class SecretValues {
   }
 
   /**
-   * The values that fit into a short annotation, as stored and decoded. None begins with another: a
-   * text that contains the longer one contains the shorter one too.
+   * The values that fit into a short annotation, as stored and decoded. Omits a value that begins
+   * with another value, because a search for the shorter one finds both.
    */
   private static NavigableSet<String> shortValues(JsonObject secret) {
     NavigableSet<String> all = new TreeSet<>();
@@ -114,7 +114,10 @@ final class SecretValues {
     return shortest;
   }
 
-  /** Of values that don't begin with each other, only the last one up to a text can begin it. */
+  /**
+   * No value is a prefix of another. So only the greatest value up to a text can be a prefix of
+   * that text.
+   */
   private static boolean containsAny(String text, NavigableSet<String> values) {
     for (int at = 0; at < text.length(); at++) {
       String candidate = values.floor(text.substring(at));

@@ -8,7 +8,7 @@ import com.google.gson.JsonPrimitive;
 import java.util.List;
 import java.util.Map;
 
-/** What kube-apiserver does to stored objects before it serves them. */
+/** Converts stored objects as kube-apiserver does before it serves them. */
 final class ServedVersion {
   /** Fields of a definition that apply to each version, by their names in v1beta1 and in v1. */
   private static final List<List<String>> OF_EACH_VERSION =
@@ -20,7 +20,7 @@ final class ServedVersion {
 
   private static final String DEFINITIONS = "apiextensions.k8s.io/";
 
-  /** Stored versions and kinds that kube-apiserver no longer serves, and those in their place. */
+  /** Stored versions and kinds that kube-apiserver no longer serves, with their successors. */
   private static final Map<String, String> REPLACED =
       Map.of(
           "batch/v1beta1 CronJob", "batch/v1",
@@ -52,7 +52,10 @@ final class ServedVersion {
     }
   }
 
-  /** Makes an object appliable that nobody has written since its version was replaced. */
+  /**
+   * Converts an object that is stored in a version that is no longer served, so that it can be
+   * applied.
+   */
   static void replace(JsonObject object) {
     String kind = Json.text(object, "kind");
     String version = REPLACED.get(Json.text(object, "apiVersion") + " " + kind);

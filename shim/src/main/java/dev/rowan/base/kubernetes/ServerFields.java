@@ -6,7 +6,10 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Removes the fields that kube-apiserver and controllers set, and that they may reject. */
+/**
+ * Removes the fields that kube-apiserver and controllers set. They may reject an object that has
+ * these fields.
+ */
 final class ServerFields {
   static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
 
@@ -27,7 +30,8 @@ final class ServerFields {
           "deployment.kubernetes.io/revision-history",
           "deprecated.daemonset.template.generation",
           "kubernetes.io/service-account.uid",
-          // A claim with these counts as lost, because the volume is no longer bound to its uid.
+          // With these annotations, a claim counts as lost, because the volume is no longer bound
+          // to its uid.
           "pv.kubernetes.io/bind-completed",
           "pv.kubernetes.io/bound-by-controller",
           "volume.beta.kubernetes.io/storage-provisioner",
@@ -43,8 +47,8 @@ final class ServerFields {
           "batch.kubernetes.io/job-name");
 
   /**
-   * Kubernetes' own, which it adds again. Others may be somebody's will, such as to delete what an
-   * application has made.
+   * Kubernetes' own finalizers, which it adds again. Other finalizers stay: a user may have set
+   * one, for example to delete an application's resources.
    */
   private static final Pattern FINALIZER =
       Pattern.compile("foregroundDeletion|orphan|([^/]+\\.)?(kubernetes|k8s)\\.io(/.*)?");
@@ -53,7 +57,7 @@ final class ServerFields {
 
   static void remove(KubernetesObject object, JsonObject tree) {
     if (object.is("batch", "Job") && hasEnded(tree)) {
-      // It comes back, but must not run once more by itself.
+      // The Job is restored, but must not run again by itself.
       Json.object(tree, "spec").addProperty("suspend", true);
     }
     tree.remove("status");
@@ -99,7 +103,7 @@ final class ServerFields {
     }
   }
 
-  /** Removes entries of a map, and the map with its last one. */
+  /** Removes entries of a map. Also removes the map if it is empty then. */
   private static void removeAll(JsonObject from, String name, Set<String> keys) {
     if (from.get(name) instanceof JsonObject map) {
       map.keySet().removeAll(keys);
@@ -125,8 +129,9 @@ final class ServerFields {
   }
 
   /**
-   * The addresses may belong to another Service by now. Those that others know stay: the ports of
-   * nodes, and the address of the cluster's DNS, which kubelets write into each pod.
+   * Removes the addresses, because another Service may have them by now. Node ports stay, because
+   * clients know them. The address of the cluster's DNS stays too, because kubelets write it into
+   * each pod.
    */
   private static void removeAddresses(JsonObject service, JsonObject labels) {
     service.remove("healthCheckNodePort");
@@ -154,7 +159,7 @@ final class ServerFields {
     }
   }
 
-  /** The node's state, which controllers watch. */
+  /** Removes the taints that reflect the node's state. Controllers maintain them. */
   private static void removeTaints(JsonObject node) {
     JsonArray kept = new JsonArray();
     for (JsonObject taint : Json.objects(node, "taints")) {
@@ -181,7 +186,7 @@ final class ServerFields {
     }
   }
 
-  /** Whether a controller has named a Secret for the token of an account. */
+  /** Whether a Secret has the name that a controller gives to an account's token. */
   static boolean isTokenName(String secret, String account) {
     return secret.length() == account.length() + "-token-".length() + 5
         && secret.startsWith(account + "-token-");

@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the fields of a text within the limits of a stored value. */
+/** Parses JSON or YAML within the limits for a stored value. */
 public final class Trees {
   private Trees() {}
 

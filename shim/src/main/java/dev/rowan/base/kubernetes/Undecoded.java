@@ -17,7 +17,7 @@ public final class Undecoded {
 
   private Undecoded() {}
 
-  /** A value that is no object. A comment follows if it is cut. */
+  /** Shows a value that isn't an object. A comment follows if the value is truncated. */
   public static String plain(ByteString value) {
     if (isText(value)) {
       return value.toStringUtf8();
@@ -32,7 +32,7 @@ public final class Undecoded {
     return at < 0 ? "" : yaml.substring(at + 1);
   }
 
-  /** Stands for a value that {@link Lookalikes#mayBeSecret}. */
+  /** The placeholder for a value that {@link Lookalikes#mayBeSecret}. */
   public static String hidden(ByteString value) {
     return "# This value is hidden, because it may be a Secret that Rowan can't decode: %d bytes.\n"
         .formatted(value.size());
@@ -41,7 +41,7 @@ public final class Undecoded {
   /**
    * Describes an object.
    *
-   * @param limit null if there is another reason than a limit
+   * @param limit the exceeded limit; null if decoding failed for another reason
    */
   static String describe(
       KubernetesObject object, ByteString content, boolean hidden, @Nullable LimitException limit) {

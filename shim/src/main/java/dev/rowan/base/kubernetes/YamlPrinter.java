@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Prints a tree as kubectl does: keys in its order, lists not indented, long texts folded. Texts of
- * several lines stay so where kubectl would escape them on one, because of a tab, a blank at a
- * line's end or an emoji: differences between two versions are then seen by line. Not thread-safe.
+ * Prints a tree as kubectl does: keys in kubectl's order, lists not indented, long texts folded.
+ * One thing differs. kubectl escapes a multi-line text onto one line if it has a tab, a trailing
+ * blank or an emoji. This printer keeps the lines, so that two versions can be compared by line.
+ * Not thread-safe.
  */
 final class YamlPrinter {
   /** Columns after which a text is folded. */
@@ -22,7 +23,10 @@ final class YamlPrinter {
   /** Bytes. Longer keys have a line of their own. */
   private static final int KEY_MAX = 128;
 
-  /** Characters after which a part of the text is counted. No buffer then grows to its size. */
+  /**
+   * Characters after which a part of the text ends and is charged to the budget. So no buffer grows
+   * to the size of the whole text.
+   */
   private static final int PART_CHARS = 32 << 10;
 
   private final Budget budget = new Budget();
@@ -54,7 +58,8 @@ final class YamlPrinter {
    */
   private void mapping(JsonObject object, int indent, boolean inLine) {
     boolean first = inLine;
-    // kubectl's order isn't transitive for all keys. List.sort may throw then, and a tree doesn't.
+    // kubectl's order isn't transitive for all keys. List.sort may throw then, but a TreeMap
+    // doesn't.
     Map<String, JsonElement> sorted = new TreeMap<>(KeyOrder.INSTANCE);
     sorted.putAll(object.asMap());
     for (Map.Entry<String, JsonElement> entry : sorted.entrySet()) {
@@ -145,7 +150,7 @@ final class YamlPrinter {
     }
   }
 
-  /** Ends a line at a single space, if it is long enough. */
+  /** Writes a text, and folds a long line at a single space. */
   private void words(String text, int indent, boolean mayFold) {
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       boolean single =

@@ -21,8 +21,8 @@ import org.snakeyaml.engine.v2.events.ScalarEvent;
 import org.snakeyaml.engine.v2.events.SequenceStartEvent;
 
 /**
- * Reads a mapping of YAML as a tree of JSON, within a {@link Budget}. It takes the parser's events,
- * because the library's own trees have no limits on depth or size. Not thread-safe.
+ * Reads a YAML mapping as a JSON tree, within a {@link Budget}. Uses the parser's events, because
+ * the library's own trees have no limits on depth or size. Not thread-safe.
  */
 final class YamlReader {
   /** The parser copies a long word again for each buffer that it spans. */
@@ -47,16 +47,16 @@ final class YamlReader {
   /**
    * Reads one document.
    *
-   * @param root receives the fields, and is returned; after a failure, it has those that came
-   *     before
-   * @throws IOException if the value isn't one mapping of YAML
+   * @param root receives the fields, and is returned; after a failure, it has the fields that were
+   *     read so far
+   * @throws IOException if the value isn't one YAML mapping
    * @throws LimitException beyond a limit
    */
   static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
     Budget.requireDecodable(yaml.size());
     String text = yaml.toStringUtf8();
-    // Go's YAML 1.1 ends lines at these, and indents what follows. This parser would keep the
-    // blanks.
+    // Go's YAML 1.1 ends lines at these characters, and indents what follows. This parser would
+    // keep the blanks.
     require(text.chars().noneMatch(c -> c == 0x85 || c == 0x2028 || c == 0x2029));
     new YamlReader(text).document(root);
     return root;
@@ -127,7 +127,10 @@ final class YamlReader {
     return array;
   }
 
-  /** kube-apiserver writes null, booleans and numbers as JSON does, and quotes texts like them. */
+  /**
+   * kube-apiserver writes null, booleans and numbers as JSON does, and quotes texts that look like
+   * them.
+   */
   private JsonElement scalar(ScalarEvent scalar) {
     String text = scalar.getValue();
     if (!scalar.isPlain() || scalar.getTag().filter(tag -> tag.endsWith(":str")).isPresent()) {
@@ -140,7 +143,7 @@ final class YamlReader {
     };
   }
 
-  /** Go takes 12e5678 for a text, because no number is that large. */
+  /** Go reads 12e5678 as a string, because no number is that large. */
   private static boolean isNumber(String text) {
     return NUMBER.matcher(text).matches()
         && (GoText.isShortInteger(text) || Double.isFinite(Double.parseDouble(text)));

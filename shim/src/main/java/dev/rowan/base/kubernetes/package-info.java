@@ -1,4 +1,4 @@
-/** Objects of Kubernetes: what kube-apiserver stores, as YAML and as manifests. */
+/** Decodes the objects that kube-apiserver stores, and prints them as YAML or as manifests. */
 @NullMarked
 package dev.rowan.base.kubernetes;
 

@@ -16,16 +16,16 @@ import dev.rowan.store.history.HistoryRejection;
 import io.grpc.Status;
 import java.util.function.Consumer;
 
-/** Asks for everything that an inspection wants, page by page. */
+/** Fetches all results of an inspection, page by page. */
 record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) {
   /** Stands for all changes that are known. */
   private static final Moment EVER = Moment.getDefaultInstance();
 
   /**
-   * Returns these pages; those of all known changes if the history begins after the moment since
-   * which changes are asked for. Manifests are rejected then.
+   * Returns these pages, or the pages of all known changes if the history begins after {@code
+   * since}. A request for manifests stays unchanged, and is rejected later.
    *
-   * @param notes receives since when the history is complete
+   * @param notes receives a note on where the history begins
    */
   HistoryPages clampedToHistory(Consumer<String> notes) throws CommandException {
     return switch (asked.question()) {
@@ -38,7 +38,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   }
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
-    // Manifests of older deletions would bring back what nobody asked for.
+    // Manifests of other deletions would bring back objects that the user didn't request.
     if (since.equals(EVER) || asked.output() == Inspection.Output.MANIFEST) {
       return true;
     }
@@ -69,7 +69,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     return new HistoryPages(source, other, keys);
   }
 
-  /** Passes on all rows: changes newest first, or keys in their order. */
+  /** Visits all rows: changes newest first, or keys in their order. */
   void forEach(ValueForm form, Consumer<HistoryRow> visitor) throws CommandException {
     switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
@@ -117,13 +117,13 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     do {
       page = source.range(request.build());
       page.getRowsList().forEach(visitor);
-      // The following pages are of the same revision, whatever is written meanwhile.
+      // The following pages read the same revision, despite concurrent writes.
       Moment first = Moment.newBuilder().setRevision(page.getAt().getRevision()).build();
       request.setAt(first).setKey(page.getNextKey());
     } while (page.getMore());
   }
 
-  /** Passes on a file of manifests in parts. */
+  /** Passes a file of manifests to the consumer, in parts. */
   void manifests(Consumer<String> yaml) throws CommandException {
     HistoryManifestsRequest.Builder request =
         HistoryManifestsRequest.newBuilder()

@@ -8,7 +8,7 @@ import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import java.util.function.Consumer;
 
-/** Answers requests of the History service: a server, or a database. Not thread safe. */
+/** Serves the History service's requests from a server or a database. Not thread-safe. */
 interface HistorySource extends AutoCloseable {
   /** Opens a store. */
   static HistorySource open(Inspection.Store store) throws CommandException {
@@ -22,7 +22,7 @@ interface HistorySource extends AutoCloseable {
 
   HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException;
 
-  /** Passes on parts of a file of YAML. */
+  /** Passes a YAML file to the consumer, in parts. */
   void manifests(HistoryManifestsRequest request, Consumer<String> yaml) throws CommandException;
 
   @Override

@@ -6,11 +6,11 @@ import dev.rowan.proto.rowanpb.Moment;
 import java.util.List;
 
 /**
- * What to show of a store's past.
+ * A command's request to the history.
  *
- * @param keys a key, or a prefix that ends with a slash. Without a slash at its beginning it may
- *     also be an object of Kubernetes, such as deployments/default/web. Empty for all objects
- * @param namespace of Kubernetes: shows only its objects; empty for all
+ * @param keys a key, or a prefix that ends with a slash. Without a leading slash, it may also name
+ *     a Kubernetes object, such as deployments/default/web. Empty for all objects
+ * @param namespace shows only the objects of this Kubernetes namespace; empty for all
  * @param showSecrets whether the values of Secrets are shown
  */
 public record Inspection(
@@ -23,7 +23,7 @@ public record Inspection(
 
   /** Where the store is. */
   public sealed interface Store {
-    /** Servers of one store, of which one has to answer. */
+    /** The servers of one store. One of them must be reachable. */
     record Served(List<LiveSource> servers) implements Store {
       public Served {
         servers = List.copyOf(servers);
@@ -34,7 +34,7 @@ public record Inspection(
     record InDatabase(Endpoint endpoint) implements Store {}
   }
 
-  /** What is asked. */
+  /** The kind of request. */
   public sealed interface Question {
     /** The changes between two moments. */
     record History(Moment since, Moment until) implements Question {}
@@ -42,17 +42,17 @@ public record Inspection(
     /** The state at a moment. */
     record State(Moment at) implements Question {}
 
-    /** What was deleted between two moments. */
+    /** The deletions between two moments. */
     record Deleted(Moment since, Moment until) implements Question {}
   }
 
-  /** How to print it. */
+  /** The output format. */
   public enum Output {
     /** For people to read. */
     TEXT,
-    /** Objects of Kubernetes as documents of YAML. */
+    /** Kubernetes objects as YAML documents. */
     YAML,
-    /** One JSON object a line for each row. */
+    /** One line of JSON for each row. */
     JSON,
     /** For {@code kubectl apply}. */
     MANIFEST

@@ -18,12 +18,13 @@ public final class Inspector {
   private Inspector() {}
 
   /**
-   * Prints what is asked.
+   * Prints the results of an inspection.
    *
    * @param out receives the output in parts
    * @param redirected whether the output goes to a file or a program. A single value then keeps its
    *     line endings
-   * @param notes receives what a user has to know of manifests, also if these go to another program
+   * @param notes receives notes for the user. They stay visible if the output goes to another
+   *     program
    * @throws CommandException if the store can't be read, or nothing is found; the message says why
    */
   public static void run(
@@ -46,14 +47,14 @@ public final class Inspector {
           if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
             throw e;
           }
-          denied = e; // the user may mean the next keys, and may read those
+          denied = e; // the user may mean, and may read, the next keys
         }
       }
     }
     throw denied != null && searched.isEmpty() ? denied : nothing(asked, searched);
   }
 
-  /** Prints what is found of these keys. Returns false if that is nothing. */
+  /** Prints the results for these keys. Returns false if there are none. */
   private static boolean print(
       HistoryPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws CommandException {
@@ -62,7 +63,9 @@ public final class Inspector {
         : printRows(pages, out, redirected);
   }
 
-  /** Prints manifests, and notes their comments: what is left out or hidden. */
+  /**
+   * Prints manifests. Repeats their comments as notes, because they name omitted and hidden data.
+   */
   private static boolean printManifests(
       HistoryPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
     boolean[] found = {false};

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Turns what a user calls a key into ranges of the store. Kubernetes' resources may go without
- * {@code /registry/}, and by the names that kubectl has for them.
+ * Resolves a key from the command line to ranges of the store. A Kubernetes resource may omit
+ * {@code /registry/}, and may use kubectl's name.
  *
  * <pre>
  * /registry/deployments/default/web   that key
@@ -21,7 +21,7 @@ import java.util.Map;
 final class KeyNames {
   private static final String REGISTRY = "/registry/";
 
-  /** Where kube-apiserver keeps resources that have another name there. */
+  /** The paths of resources that kube-apiserver stores under another name. */
   private static final Map<String, String> PLACES =
       Map.of(
           "nodes", "minions",

@@ -21,12 +21,15 @@ interface RowPrinter {
   /** Ends the output. */
   default void end() {}
 
-  /** The time of a row. With --at it shows the row, so it has milliseconds unless they are 0. */
+  /**
+   * The time of a row. It includes milliseconds unless they are 0, so that --at with this time
+   * finds the row.
+   */
   static String time(HistoryRow row) {
     return row.getTimeMs() == 0 ? "-" : Instant.ofEpochMilli(row.getTimeMs()).toString();
   }
 
-  /** What a change did. */
+  /** The kind of a change. */
   static String change(HistoryRow row) {
     KeyValue kv = row.getKv();
     return row.getDeleted()
@@ -92,7 +95,7 @@ interface RowPrinter {
     }
   }
 
-  /** Prints an object of JSON a line. */
+  /** Prints one JSON object on each line. */
   record JsonLines(Consumer<String> out) implements RowPrinter {
     private static final Gson GSON =
         new GsonBuilder().disableHtmlEscaping().serializeNulls().create();
@@ -116,7 +119,7 @@ interface RowPrinter {
       out.accept(ControlCharacters.replace(GSON.toJson(line), "\\u%04x"::formatted) + "\n");
     }
 
-    /** An object of Kubernetes as such, everything else as text. */
+    /** Adds a Kubernetes object as a JSON object, and any other value as text. */
     private static void addValue(String text, JsonObject line) {
       JsonObject tree = null;
       String undecoded = "";
@@ -133,7 +136,7 @@ interface RowPrinter {
     }
   }
 
-  /** Prints the changes of keys, each with what differs from the one before. */
+  /** Prints the changes of keys, each with its differences from the previous value. */
   final class Changes implements RowPrinter {
     private final Consumer<String> out;
 

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A running server. */
+/** Reads the history from a running server. */
 final class ServedHistory implements HistorySource {
-  /** Time for one page, or for all manifests. */
+  /** Timeouts for one page, and for all manifests. */
   private static final int CALL_SECONDS = 60;
 
   private static final int MANIFESTS_SECONDS = 600;

@@ -16,8 +16,8 @@ public final class StandardOutput {
   private StandardOutput() {}
 
   /**
-   * Whether it surely is a pipe, a file or a socket. {@link System#console} can't tell: it is also
-   * null if only the input is redirected.
+   * Whether the output is certainly a pipe, a file or a socket. {@link System#console} isn't
+   * enough: it is also null if only the input is redirected.
    */
   public static boolean isRedirected() {
     try {

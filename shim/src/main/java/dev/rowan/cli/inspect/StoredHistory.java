@@ -15,7 +15,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.Iterator;
 import java.util.function.Consumer;
 
-/** A database, read without a server by the same code. */
+/** Reads the history directly from a database, with the same code as a server. */
 final class StoredHistory implements HistorySource {
   private static final String SEPARATOR = "---\n";
 
@@ -55,7 +55,7 @@ final class StoredHistory implements HistorySource {
     }
   }
 
-  /** Whether the request itself was rejected, by a text that says why. */
+  /** Whether Rowan rejected the request itself. The description then gives the reason. */
   static boolean isRejection(StatusRuntimeException e) {
     return String.valueOf(e.getStatus().getDescription()).startsWith(HistoryRejection.OWN);
   }

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what differs between two values. It visits each field twice, and makes only the texts that
- * are shown. Not thread-safe.
+ * Finds the differences between two values. Visits each field twice, and formats only the
+ * differences that are shown. Not thread-safe.
  *
  * <pre>
  * spec.replicas: 3 → 5
@@ -44,7 +44,7 @@ final class ValueChanges {
 
   private ValueChanges() {}
 
-  /** Describes the differences, one a text. These have the values' own characters. */
+  /** Describes each difference in one text. The texts are not escaped. */
   static List<String> between(String before, String after) {
     if (before.equals(after)) {
       return List.of();
@@ -61,7 +61,7 @@ final class ValueChanges {
     return found.changes;
   }
 
-  /** A value that is no mapping is a single field. */
+  /** A value that isn't a mapping is a single field. */
   private static JsonElement fields(String text) {
     JsonObject tree = Trees.of(text);
     return tree == null ? new JsonPrimitive(text) : tree;
@@ -99,7 +99,7 @@ final class ValueChanges {
     }
   }
 
-  /** Passes on each value of a tree, with the one that another tree has at its path. */
+  /** Visits each value of a tree, together with the other tree's value at the same path. */
   private void visit(
       JsonElement node, @Nullable JsonElement other, BiConsumer<String, @Nullable String> visitor) {
     if (isValue(node)) {
@@ -118,7 +118,10 @@ final class ValueChanges {
     }
   }
 
-  /** A list may have a million numbers, whose steps would not fit into memory together. */
+  /**
+   * Visits items by index. A list may have a million numbers, and a map of their steps would not
+   * fit into memory.
+   */
   private void visitByPlace(
       JsonArray items, JsonArray others, BiConsumer<String, @Nullable String> visitor) {
     for (int index = 0; index < items.size(); index++) {
@@ -182,7 +185,9 @@ final class ValueChanges {
     return children;
   }
 
-  /** Items of Kubernetes' lists have names or types, which say more than their places. */
+  /**
+   * An item's name or type. In Kubernetes' lists, that identifies an item better than its index.
+   */
   private static @Nullable String name(JsonElement item) {
     if (item instanceof JsonObject object) {
       for (String key : List.of("name", "type", "key", "ip")) {

@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Text of the store for a terminal, which would obey its control characters, and for comments,
- * which would end with a line.
+ * Escapes stored text for terminals and comments. A terminal would obey control characters, and a
+ * line break would end a comment.
  */
 final class VisibleText {
   /** Characters that control a terminal, end a line, or change the order of others. */

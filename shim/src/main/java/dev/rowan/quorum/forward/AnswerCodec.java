@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class AnswerCodec {
   private static final Logger log = LoggerFactory.getLogger(AnswerCodec.class);
 
-  /** For each type of request how its response is read. */
+  /** The response's parser for each type of request. */
   private static final Map<Class<?>, Parser<? extends MessageLite>> PARSERS =
       Stream.of(
               KVGrpc.getServiceDescriptor(),
@@ -117,7 +117,7 @@ final class AnswerCodec {
   private static EtcdException rejection(String name) {
     try {
       EtcdError error = EtcdError.valueOf(name);
-      // The leader stops, not this member, and may have carried the command out.
+      // The leader is stopping, not this member. The leader may have executed the command.
       return (error == EtcdError.STOPPED ? EtcdError.TIMED_OUT_LEADER_FAILED : error).exception();
     } catch (IllegalArgumentException e) {
       log.atError()

@@ -11,7 +11,7 @@ public interface Carrier {
    * Calls another member.
    *
    * @return the reply. Fails with {@link dev.rowan.raft.RaftException.NotDone} if the call was not
-   *     carried out and never will be, and with anything else if that isn't known
+   *     executed and never will be, and with anything else if that isn't known
    */
   CompletableFuture<ByteString> carry(long memberId, ByteString call, Duration atMost);
 }

@@ -22,7 +22,7 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Whether the leader carries a command out for all members. */
+  /** Whether the leader executes a command on behalf of all members. */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
       case Command.ExpireLeases _, Command.BeginTerm _ -> false;
@@ -34,7 +34,7 @@ final class CommandCodec {
   /**
    * Writes a command.
    *
-   * @throws IllegalArgumentException if each member carries out such commands by itself
+   * @throws IllegalArgumentException if each member executes such commands itself
    */
   static dev.rowan.proto.rowanpb.Command encode(Command<?> command, Caller caller) {
     dev.rowan.proto.rowanpb.Command.Builder to = dev.rowan.proto.rowanpb.Command.newBuilder();

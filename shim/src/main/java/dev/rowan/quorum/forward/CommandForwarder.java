@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the commands of this member's clients to the leader, and answers them once this member
- * has applied their changes: a client reads here what it wrote here. {@link ForwardedCommands} has
- * the states of a command.
+ * has applied their changes. So a client reads its own writes at this member. {@link
+ * ForwardedCommands} has the states of a command.
  *
  * <pre>
  * waiting    put a, put b, grant c      one call takes them all
@@ -36,21 +36,21 @@ import org.slf4j.LoggerFactory;
  * answered   the index is published at 8
  * </pre>
  *
- * <p>A command is carried out at most once. A command that never reached the leader, or that
- * reached a member which does not lead, goes to the next leader while its time lasts. So does a
- * command that this member took as the leader and could not append before another was elected. If
- * nobody knows what became of a command, its client gets an error that says so; but a command that
- * may be carried out twice without harm is forwarded again.
+ * <p>A command is executed at most once. Until its timeout, it goes to the next leader in three
+ * cases: it never reached the leader, it reached a member that doesn't lead, or this member
+ * accepted it as the leader and lost leadership before the append. If a command's outcome is
+ * unknown, its client gets an error that reports this. But a command that is safe to repeat is
+ * forwarded again.
  *
- * <p>A few calls are under way at a time, and further commands gather meanwhile. So the leader's
- * batches are large, and a lone command waits for nothing.
+ * <p>A few calls are in flight at a time, and further commands queue meanwhile. So the leader's
+ * batches are large under load, and a single command is sent at once.
  *
  * <p>Any thread; nothing waits. Clients are answered outside of locks.
  */
 final class CommandForwarder implements Forwarding {
   private static final Logger log = LoggerFactory.getLogger(CommandForwarder.class);
 
-  /** A call lasts this much longer than its commands, whose time the timer ends. */
+  /** A call's timeout exceeds that of its commands by this much. The timer expires the commands. */
   private static final Duration TIMER = Duration.ofSeconds(1);
 
   private final Sequencer sequencer;
@@ -107,7 +107,8 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * A leader revokes leases and tokens by itself, so this member's own commands for it end here.
+   * Forwards a batch that this member couldn't append. Fails this member's own revocations of
+   * leases and tokens, because the new leader makes its own.
    */
   @Override
   public void takeBack(List<QueuedCommand<?>> batch) {
@@ -193,7 +194,10 @@ final class CommandForwarder implements Forwarding {
     }
   }
 
-  /** Makes the sequencer read what the leader appended. Its thread then gives the answers. */
+  /**
+   * Makes the sequencer read the leader's new batches. The sequencer's thread then answers the
+   * clients.
+   */
   private void read(long position) {
     var _ =
         sequencer
@@ -268,14 +272,14 @@ final class CommandForwarder implements Forwarding {
       rejectLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
     dispatchWaiting();
-    // Commands that paused after a failed call go on at the next check.
+    // Commands that paused after a failed call resume at the next check.
     return Deadlines.PRECISION.toNanos();
   }
 
   /**
    * Rejects an expired request with etcd's error for the cause (C-10).
    *
-   * @param leaderless if no leader is known
+   * @param leaderless the error if no leader is known
    */
   private void rejectLate(
       QueuedCommand<?> queued, long nowNanos, ForwardedCommands.Open open, EtcdError leaderless) {

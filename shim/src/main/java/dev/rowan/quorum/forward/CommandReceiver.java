@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out commands that other members forward to this one while it leads. Any thread; nothing
+ * Executes commands that other members forward to this one while it leads. Any thread; nothing
  * waits. The sequencer's thread writes the replies.
  */
 final class CommandReceiver {
@@ -32,14 +32,14 @@ final class CommandReceiver {
   private final Set<Answers> underWay = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param timeout longest time of a request. The sender may give it less
+   * @param timeout longest time of a request. The sender may set a shorter one
    */
   CommandReceiver(Sequencer sequencer, Duration timeout) {
     this.sequencer = sequencer;
     this.timeout = timeout;
   }
 
-  /** Carries out a {@link Call}. Returns the {@link Reply} once all its commands are answered. */
+  /** Executes a {@link Call}. Returns the {@link Reply} once all its commands are answered. */
   CompletableFuture<ByteString> answer(ByteString bytes) {
     Call call;
     try {
@@ -56,7 +56,7 @@ final class CommandReceiver {
     return answers.reply;
   }
 
-  /** Completed once the present calls are answered. */
+  /** Completed once the current calls are answered. */
   CompletableFuture<Void> settled() {
     return CompletableFuture.allOf(
         underWay.stream().map(answers -> answers.reply).toArray(CompletableFuture<?>[]::new));
@@ -99,7 +99,7 @@ final class CommandReceiver {
         atMost);
   }
 
-  /** A failure here must not keep the other answers of the call back. */
+  /** A failure here must not block the call's other answers. */
   private static Answer encoded(Object outcome) {
     try {
       return AnswerCodec.encode(outcome);

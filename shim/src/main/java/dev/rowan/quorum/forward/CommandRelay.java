@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connects this member's sequencer to the other members: forwards its clients' commands to the
- * leader, and takes commands of the others while it leads itself. Exists before the sequencer,
+ * leader, and accepts the other members' commands while it leads. Exists before the sequencer,
  * because Raft needs it to open the member. Any thread; nothing waits.
  */
 public final class CommandRelay implements LeadershipListener, PeerCalls {
@@ -30,7 +30,7 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
   private volatile long leaderId;
 
   /**
-   * @param description of this member, for anybody who asks at its address
+   * @param description of this member, for discovery requests
    */
   public CommandRelay(long memberId, Supplier<ByteString> description) {
     this.memberId = memberId;
@@ -38,7 +38,7 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
   }
 
   /**
-   * Starts to forward commands, and to take them.
+   * Starts to forward commands, and to accept them.
    *
    * @param identity of this member, for the headers of its answers
    * @param requestTimeout the sequencer's

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  *  add                send               arrived                 published
  * ─────► waiting ───────────► sent ────────────────► arrived ────────────────► answered
  *        │     ▲               │
- *        │     └─── putBack ───┤  it was not carried out, or may be carried out again
+ *        │     └─── putBack ───┤  it was not executed, or is safe to repeat
  *        │                     │
  *        ▼ takeOwn             ▼ lost
- *  this member's            answered: nobody knows whether it was carried out
+ *  this member's            answered: the outcome is unknown
  *  sequencer
  * </pre>
  *
@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>arrived: the leader's reply is here, but this member has not applied the changes yet
  * </ul>
  *
- * <p>In any state a command may be answered because its time is over, because its client is gone or
+ * <p>In any state a command may be answered because it timed out, because its client is gone or
  * because this member stops. Such commands are dropped at their next transition.
  *
  * <p>Any thread. Calls nothing that could wait.
  */
 final class ForwardedCommands {
-  /** Calls under way. While the leader answers one, it has the next ones to work on. */
+  /** Most calls in flight. While the leader answers one call, it can already work on the next. */
   static final int CALLS_MAX = 4;
 
   private final long memberId;
@@ -51,16 +51,16 @@ final class ForwardedCommands {
   /** Replaced under the lock. */
   private volatile Leader leader = new Leader(0);
 
-  /** What became of a command that was added. */
+  /** The result of adding a command. */
   enum Added {
     WAITING,
-    /** This member leads: its own sequencer carries the command out. */
+    /** This member leads: its own sequencer executes the command. */
     LEADING,
     FULL,
     CLOSED
   }
 
-  /** A leader; 0 while none is known. What changes is guarded by the lock. */
+  /** A leader; 0 while none is known. The mutable fields are guarded by the lock. */
   private static final class Leader {
     private final long id;
     private final long sinceNanos = System.nanoTime();
@@ -190,7 +190,7 @@ final class ForwardedCommands {
     }
   }
 
-  /** Calls may go to a leader again that failed to answer one. */
+  /** Allows calls to a paused leader again. */
   synchronized void resume() {
     leader.paused = false;
   }
@@ -221,7 +221,7 @@ final class ForwardedCommands {
         + arrived.stream().mapToInt(call -> call.commands.size()).sum();
   }
 
-  /** Takes no more commands. Returns those that the caller must answer. */
+  /** Accepts no more commands. Returns those that the caller must answer. */
   synchronized Open close() {
     closed = true;
     return open();

@@ -30,7 +30,7 @@ public final class PeerExchange implements PeerCalls {
       new ConcurrentHashMap<>();
 
   /**
-   * @param description of this member, for anybody who asks at its address
+   * @param description of this member, for discovery requests
    */
   public PeerExchange(Supplier<ByteString> description) {
     this.description = description;

@@ -40,7 +40,7 @@ final class WaitingCommands {
     return waiting.size();
   }
 
-  /** Puts commands in front of all others. */
+  /** Puts commands back at the front of the queue. */
   void putBack(List<QueuedCommand<?>> commands) {
     for (QueuedCommand<?> queued : commands.reversed()) {
       if (!queued.closed()) {

@@ -1,4 +1,4 @@
-/** Forwards commands to the leader, and brings the answers back. */
+/** Forwards commands to the leader, and returns its responses. */
 @NullMarked
 package dev.rowan.quorum.forward;
 

@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Rejects calls that require a leader, by {@code hasleader: true} in their metadata, while there is
- * none (C-7). Streams end later, because their clients must start again: after three checks, one
- * each election timeout, that found no leader. Safe for any thread.
+ * Rejects calls with {@code hasleader: true} in their metadata while there is no leader (C-7). Open
+ * streams end later, because their clients must start again. They end after three checks without a
+ * leader, one check each election timeout. Any thread.
  */
 final class LeaderRequirement implements ServerInterceptor {
   /** Checks in a row without a leader, after which streams end. etcd's. */

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The leader, as far as this member knows. Written by Raft's timer thread, read by any. */
+/** Tracks the leader that this member knows. Raft's timer thread writes; any thread reads. */
 public final class LeaderTracker implements LeadershipListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTracker.class);
 

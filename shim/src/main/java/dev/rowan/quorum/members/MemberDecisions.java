@@ -98,7 +98,10 @@ final class MemberDecisions {
     };
   }
 
-  /** So that the client's next call finds the new quorum. */
+  /**
+   * Delays the answer until Raft's set has changed, so that the client's next call finds the new
+   * quorum.
+   */
   private CompletableFuture<MemberAnswer> whenSettled(long memberId, MemberAnswer answer) {
     CompletableFuture<Void> settled = reconciliation.settled(memberId);
     var _ =

@@ -10,8 +10,8 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
- * The ids of a quorum and its members, as etcd computes them (C-6). Each member computes them by
- * itself, and the same flags give the same ids.
+ * The ids of a quorum and its members, as etcd computes them (C-6). Each member computes the ids
+ * independently. The same flags give the same ids.
  */
 public final class MemberIds {
   private MemberIds() {}

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byId the members, in the order of their unsigned ids
  * @param removed ids of removed members, which can't be used again
- * @param changes number of changes until here, rejected ones included; 0 before the first members
+ * @param changes number of changes so far, rejected ones included; 0 before the first members
  */
 public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long changes) {
 
@@ -89,8 +89,8 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /**
-   * Applies a change as etcd does. The outcome depends on this list alone, so every member finds
-   * the same.
+   * Applies a change as etcd does. The outcome depends on this list alone, so it is the same on
+   * every member.
    *
    * @throws IllegalArgumentException if a newer version of Rowan made the change
    */
@@ -148,7 +148,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
                 .build());
   }
 
-  /** Like etcd, this accepts URLs that nobody can dial (CL-5). */
+  /** Like etcd, this accepts URLs that can't be dialled (CL-5). */
   private Outcome update(Member updated) {
     Member known = byId.get(updated.getId());
     if (known == null) {
@@ -171,7 +171,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
         : rejected(EtcdError.NO_LEARNER);
   }
 
-  /** A voter that has run must remain. An etcd that removes its last one ends itself. */
+  /** A voter that has run must remain. etcd stops when it removes its last voter. */
   private Outcome remove(long id) {
     if (!byId.containsKey(id)) {
       return rejected(EtcdError.MEMBER_NOT_FOUND);

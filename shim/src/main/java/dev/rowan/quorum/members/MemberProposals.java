@@ -23,8 +23,9 @@ final class MemberProposals {
   /**
    * Proposes a change.
    *
-   * @return the outcome, once the change is applied here. Fails with the {@link EtcdException} to
-   *     answer: {@link EtcdError#NOT_LEADER} if the change was not made and another member leads
+   * @return the outcome, once the change is applied here. Fails with the {@link EtcdException} for
+   *     the client: {@link EtcdError#NOT_LEADER} if the change was not made and another member
+   *     leads
    */
   CompletableFuture<MemberList.Outcome> propose(MemberChange change) {
     CompletableFuture<MemberList.Outcome> outcome = membership.outcome(change.getToken());
@@ -46,7 +47,7 @@ final class MemberProposals {
     return answer;
   }
 
-  /** The etcd error for an error of Raft's. */
+  /** The etcd error for a Raft error. */
   static EtcdException rejection(@Nullable Throwable thrown) {
     return switch (thrown) {
       case EtcdException rejection -> rejection;

@@ -18,8 +18,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends changes of the members to the leader, and tries again until one answers or the time is
- * over. Any thread; never waits.
+ * Sends membership changes to the leader. Retries until a leader answers or the request times out.
+ * Any thread; never waits.
  */
 final class MemberRequests {
   /** Pause between two attempts. */
@@ -29,9 +29,9 @@ final class MemberRequests {
   private static final int LEADERLESS_MAX = 3;
 
   /**
-   * Time for which a change is tried again after the leader rejected it because the quorum is
-   * unhealthy; at most three election timeouts. On a busy machine a healthy member may answer the
-   * leader late. etcdctl waits for 5 s.
+   * How long to retry a change that the leader rejected because the quorum is unhealthy. Three
+   * election timeouts also limit it. On a busy machine a healthy member may answer the leader late.
+   * etcdctl waits for 5 s.
    */
   private static final Duration UNHEALTHY_MAX = Duration.ofSeconds(3);
 
@@ -43,7 +43,7 @@ final class MemberRequests {
   private final QuorumMembers.Options options;
 
   /**
-   * @param decisions carries out a change if this member leads: {@link MemberDecisions#decide}
+   * @param decisions executes a change if this member leads: {@link MemberDecisions#decide}
    */
   MemberRequests(
       LeaderTracker leaders,
@@ -69,7 +69,7 @@ final class MemberRequests {
    * Requests a change.
    *
    * @return the members after the change, once this member has applied it. Fails with the {@link
-   *     dev.rowan.base.etcd.EtcdException} to answer
+   *     dev.rowan.base.etcd.EtcdException} for the client
    */
   CompletableFuture<Members> ask(MemberChange change) {
     long deadlineNanos = System.nanoTime() + options.requestTimeout().toNanos();
@@ -120,7 +120,7 @@ final class MemberRequests {
       }
     }
 
-    /** Only additions are rejected here: a removal may be what the quorum needs. */
+    /** Only additions are rejected here: the quorum may need a removal to recover. */
     private void withoutLeader(LeaderTracker.Known known) {
       Duration leaderless = Duration.ofNanos(System.nanoTime() - known.sinceNanos());
       boolean unhealthy =

@@ -13,9 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The list of members as this one has applied it: a part of the replicated state, equal on every
- * member at the same entry. It begins empty, and the first leader of a cluster proposes the first
- * members. The leader makes Raft's own set of members follow the list ({@link Reconciliation}).
+ * The member list as this member has applied it. The list is part of the replicated state, so it is
+ * equal on every member at the same entry. It begins empty, and the first leader of a cluster
+ * proposes the first members. The leader makes Raft's own set of members follow the list ({@link
+ * Reconciliation}).
  *
  * <p>Written by the applier thread, and before that thread starts; read by any. The state machine
  * stores {@link #toBytes} in the transaction of each change, and in snapshots.
@@ -36,7 +37,7 @@ public final class Membership {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Makes an empty list.
+   * Creates an empty list.
    *
    * @param first the first members of a new cluster, with ids, names and peer URLs; the same on all
    *     of them. Empty for a member that joins. Ignored once the cluster has begun

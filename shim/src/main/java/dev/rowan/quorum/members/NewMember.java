@@ -5,12 +5,12 @@ import dev.rowan.store.cluster.PeerUrls;
 import java.time.Instant;
 import java.util.List;
 
-/** Makes a member to add to the list. */
+/** Creates a member to add to the list. */
 final class NewMember {
   private NewMember() {}
 
   /**
-   * Makes a member that has not run yet.
+   * Creates a member that has not run yet.
    *
    * @param peerUrls valid URLs
    * @param now a part of its id (C-6), so that the URLs of a removed member can be used again

@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Leadership from Raft. As in etcd, the list of members tells whether this one is a learner. */
+/**
+ * Leadership from Raft. As in etcd, the member list determines whether this member is a learner.
+ */
 final class QuorumLeadership implements Leadership {
   private final long self;
   private final RaftMember raft;

@@ -37,7 +37,7 @@ public final class QuorumMembers {
   private final LeaderRequirement leaderRequirement;
   private volatile Learning learning;
 
-  /** Whether this member is a learner, by the list that was read last. */
+  /** Whether this member is a learner, according to the list that was read last. */
   private record Learning(MemberList memberList, boolean learner) {}
 
   /**
@@ -123,10 +123,10 @@ public final class QuorumMembers {
   }
 
   /**
-   * Starts the periodic work: this member publishes its URLs, and as the leader it makes Raft's set
-   * of members follow the list.
+   * Starts the periodic work. This member publishes its URLs. While it leads, it also reconciles
+   * Raft's set of members with the list.
    *
-   * @param every runs a task periodically on the timer thread, also after it threw
+   * @param every runs a task periodically on the timer thread, even after the task threw
    */
   public void start(BiConsumer<Duration, Runnable> every) {
     announcer.start(every);
@@ -170,7 +170,7 @@ public final class QuorumMembers {
   }
 
   /**
-   * Carries out a change for another member.
+   * Executes a change that another member forwarded.
    *
    * @param change the bytes of a {@code MemberChange}
    * @return the bytes of a {@code MemberAnswer}

@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * at another address                          moved
  * </pre>
  *
- * <p>The list comes first. So a change that a leader leaves undone, because it stopped or because
- * the other member doesn't run yet, is made by the next leader. Before each change the leader asks
- * for the read index, so that it doesn't act on a list that is older than Raft's set.
+ * <p>The list changes first. A leader may leave a change of the set undone, because it stopped or
+ * because the other member doesn't run yet. The next leader then completes the change. Before each
+ * change the leader requests the read index, so that it doesn't act on a list that is older than
+ * Raft's set.
  *
  * <p>The first leader of a cluster also proposes the first members, and a member that was started
  * with --force-new-cluster removes the others from the list.
@@ -144,7 +145,10 @@ final class Reconciliation {
     }
   }
 
-  /** Continues the change under way. A defect ends it, and the next look starts again. */
+  /**
+   * Continues the current change on the timer thread. An exception ends the change, and the next
+   * check starts it again.
+   */
   private void continueOnTimer(Runnable step) {
     timer.execute(() -> {
       try {

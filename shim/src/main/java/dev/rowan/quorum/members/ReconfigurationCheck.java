@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects changes of members that would cost the quorum its majority (--strict-reconfig-check), and
- * promotions of learners that lack a part of the log. Only the leader checks, because only it knows
- * how far the others are. Any thread; never waits.
+ * promotions of learners that lack a part of the log. Only the leader checks, because only the
+ * leader knows the others' progress. Any thread; never waits.
  *
- * <p>A member is connected if it answered the leader within an election timeout. etcd asks for five
- * seconds of connection, which a new leader could not know of.
+ * <p>A member is connected if it answered the leader within an election timeout. etcd requires five
+ * seconds of connection, but a new leader doesn't know how long a member has been connected.
  */
 final class ReconfigurationCheck {
   /** A learner must have this percentage of the leader's log (CL-6). etcd's. */
@@ -32,7 +32,7 @@ final class ReconfigurationCheck {
   private final boolean strict;
 
   /**
-   * What the leader knows of Raft's members at a moment.
+   * The leader's view of Raft's members at one moment.
    *
    * @param lastIndex of the leader's log
    * @param voters members with a vote. A member that was just added may be in the list but not here
@@ -88,7 +88,7 @@ final class ReconfigurationCheck {
     }
     Seen seen = raft.get();
     Set<Long> connected = connected(seen);
-    // A member that is down may go: the majority doesn't rest on it.
+    // A member that is down may be removed, because the majority doesn't depend on it.
     boolean down = !connected.contains(id);
     boolean enough = count(voters, connected) - 1 >= majority(voters.size() - 1);
     return (down || enough) && majorityWithout(id, seen.voters, connected)

@@ -2,8 +2,8 @@
  * The list of a quorum's members, and its changes.
  *
  * <ol>
- *   <li>{@code QuorumClusterService} gives a client's change to {@code MemberRequests}, which asks
- *       the leader.
+ *   <li>{@code QuorumClusterService} passes a client's change to {@code MemberRequests}, which
+ *       sends it to the leader.
  *   <li>There {@code MemberDecisions} checks whether the quorum survives it ({@code
  *       ReconfigurationCheck}), and {@code MemberProposals} appends it to Raft's log. {@code
  *       Membership} applies it on every member to the {@code MemberList}.

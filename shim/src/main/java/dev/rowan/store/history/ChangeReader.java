@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the changes of a range, newest first, from the key index and the history. As in {@link
- * StateReader}, the view of the index must be older than the look into the history.
+ * StateReader}, take the index view before reading the history.
  */
 final class ChangeReader {
   private final RevisionLog log;
@@ -35,8 +35,8 @@ final class ChangeReader {
   /**
    * Which changes to read.
    *
-   * @param afterId the changes' ids are above this one
-   * @param beforeId and below this one
+   * @param afterId exclusive lower bound of the ids
+   * @param beforeId exclusive upper bound of the ids
    */
   record Query(KeysWanted wanted, long afterId, long beforeId, boolean deletionsOnly) {
     private Query between(long after, long before) {
@@ -44,7 +44,7 @@ final class ChangeReader {
     }
   }
 
-  /** A change that was found; the history's rows come with their columns. */
+  /** A change that was found. Only a change from the history has its {@code row}. */
   private record Change(
       long id, ByteString key, boolean deleted, long previousId, @Nullable BareRow row) {}
 
@@ -52,7 +52,7 @@ final class ChangeReader {
    * Reads a page.
    *
    * @param rowsMax below {@link History#ROWS_MAX}
-   * @param search time to look for rows in the history, after the index is searched
+   * @param search time limit for the history, which is searched after the index
    */
   HistoryPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
       throws LogException, HistoryRows.GoneException {
@@ -64,7 +64,7 @@ final class ChangeReader {
         history == null
             ? null
             : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
-    // The history's rows may end before the query does. The index's must not go beyond.
+    // The history's page may end before the query does. Cut the index's rows off there too.
     List<Change> newest =
         List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
     if (newest.size() > rowsMax) {
@@ -75,10 +75,10 @@ final class ChangeReader {
   }
 
   /**
-   * Adds the history's newest changes, until these and the newer ones are more than a page.
+   * Adds the history's newest changes, until more than a page of the newest changes is known.
    *
    * @param found changes by id
-   * @return the last row that was looked at; null if no row follows
+   * @return the last row that was scanned; null if no row follows
    */
   private static History.@Nullable Place addMoved(
       History history, Query query, NavigableMap<Long, Change> found, int rowsMax, Duration search)
@@ -124,8 +124,8 @@ final class ChangeReader {
   }
 
   /**
-   * Finds the newest changes in the index. It looks at the last revisions first, and then at more
-   * and more, because the index is ordered by key.
+   * Finds the newest changes in the index. The index is ordered by key, so the search starts with
+   * the last revisions and widens from there.
    */
   private static NavigableMap<Long, Change> indexed(KeyIndexView view, Query query, int rowsMax) {
     NavigableMap<Long, Change> newest = new TreeMap<>();
@@ -158,8 +158,8 @@ final class ChangeReader {
   }
 
   /**
-   * Adds what was changed. Of keys that the history doesn't keep, the index names compacted rows
-   * for a while after they are deleted. These are left out.
+   * Adds the content of each change. For excluded keys, the index may still name compacted rows
+   * that were pruned. Skips those rows.
    */
   private List<HistoryPage.Found> complete(
       KeyIndexView view, List<Change> changes, @Nullable History history)
@@ -184,12 +184,12 @@ final class ChangeReader {
     return found;
   }
 
-  /** The id of the row that has the content of a change of the index; 0 if it isn't known. */
+  /** The id of the row with the content of a change from the index; 0 if it is unknown. */
   private static long toRead(Change change) {
     return change.deleted ? change.previousId : change.row == null ? change.id : 0;
   }
 
-  /** What was deleted by those deletions whose key's earlier rows are in the history. */
+  /** Reads the deleted rows that have moved to the history, by the id of their deletion. */
   private static Map<Long, BareRow> deleted(List<Change> changes, @Nullable History history)
       throws LogException {
     List<Change> deletions =

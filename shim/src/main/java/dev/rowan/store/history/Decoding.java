@@ -6,12 +6,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Lets the requests of a store decode one value at a time, in the order in which they come. The
- * heap then needs room for one tree and its text, and the other processors serve clients. Any
+ * Makes a store's requests decode one value at a time, in the order of arrival. So the heap needs
+ * room for only one tree and its text, and the other processors remain free for clients. Any
  * thread.
  */
 final class Decoding {
-  /** Time after which a request decodes no further value, until the others have had their turn. */
+  /** Time after which a page decodes no further value, so that other requests get their turn. */
   static final Duration PAGE_TIME_MAX = Duration.ofSeconds(1);
 
   private final Lock turn = new ReentrantLock(true);

@@ -3,12 +3,12 @@ package dev.rowan.store.history;
 import java.time.Duration;
 
 /**
- * What the history keeps.
+ * The limits of the history.
  *
- * @param retention time for which it keeps rows; above 0
- * @param quotaBytes size above which the oldest rows go, above 0; {@link Long#MAX_VALUE} for no
+ * @param retention how long the history retains a row; above 0
+ * @param quotaBytes size above which the oldest rows expire; above 0; {@link Long#MAX_VALUE} for no
  *     limit
- * @param keys the keys whose rows it keeps
+ * @param keys the keys that the history retains
  */
 public record HistoryConfig(Duration retention, long quotaBytes, HistoryExclusions keys) {
   public HistoryConfig {

@@ -10,22 +10,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys whose rows a history keeps.
+ * Decides which keys the history retains.
  *
- * @param excluded prefixes of keys that it doesn't keep
+ * @param excluded the history excludes keys with these prefixes
  */
 public record HistoryExclusions(List<ByteString> excluded) {
   public HistoryExclusions {
     excluded = List.copyOf(excluded);
   }
 
-  /** The keys that a store's history keeps: none without a history. */
+  /** Reads the exclusions of a store's history. Without a history, all keys are excluded. */
   static HistoryExclusions of(@Nullable History history) throws LogException {
     return new HistoryExclusions(
         history == null ? List.of(ByteString.EMPTY) : history.state().excluded());
   }
 
-  /** Whether the history keeps the rows of a key. */
+  /** Whether the history retains the rows of a key. */
   public boolean keeps(byte[] key) {
     if (key.length > History.KEY_BYTES_MAX) {
       return false;
@@ -38,7 +38,7 @@ public record HistoryExclusions(List<ByteString> excluded) {
     return true;
   }
 
-  /** Whether the history keeps no key of a range. */
+  /** Whether the history excludes every key of a range. */
   boolean excludes(KeyRange range) {
     byte[] from = range.from();
     int tooLong = History.KEY_BYTES_MAX + 1;
@@ -60,7 +60,7 @@ public record HistoryExclusions(List<ByteString> excluded) {
       return false;
     }
     for (int i = length - 1; i >= 0; i--) {
-      // Keys of Kubernetes differ most at the end of the prefix.
+      // Kubernetes keys differ most at the end of the prefix.
       if (key[i] != prefix.byteAt(i)) {
         return false;
       }

@@ -21,13 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes what has been in the history for longer than its retention, and the oldest rows while it
- * is larger than its quota. If the database has no space left for writes, a tenth of the history
- * makes room for them. A quorum's member would end then, so its history makes room earlier. It
- * works in short steps, between which writes go on.
+ * Deletes the history's rows after the retention, and its oldest rows while it exceeds its quota.
+ * If writes find no space in the database, a tenth of the history is deleted. A full disk would end
+ * a quorum's member, so its history shrinks earlier. Works in short steps, so that writes continue.
  *
- * <p>A thread that may block finds out what is due. It also deletes it if the log is shared; else
- * the sequencer does.
+ * <p>A thread that may block finds the due rows. That thread also deletes them from a shared log.
+ * Otherwise the sequencer deletes them.
  */
 public final class HistoryExpiry {
   /** How often to look for rows that are due. */
@@ -36,13 +35,13 @@ public final class HistoryExpiry {
   private static final Logger log = LoggerFactory.getLogger(HistoryExpiry.class);
 
   /**
-   * For an instance that keeps no history, over a store that has one. It leaves a day to start
-   * again with the option.
+   * The limits if the store has a history, but this instance runs without the option. The operator
+   * has a day to restart with it.
    */
   private static final HistoryConfig LEFT_BEHIND =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
 
-  /** Rows that one step deletes, in a few milliseconds, while there is time. */
+  /** Rows that a step deletes unless it is urgent. Takes a few milliseconds. */
   private static final int ROWS_MAX = 250;
 
   /** Pause between two such steps. */
@@ -59,10 +58,10 @@ public final class HistoryExpiry {
   private final HourlyWarning failureWarning = new HourlyWarning();
   private final HourlyWarning clockWarning = new HourlyWarning();
 
-  /** Whether the log says that the history gets no more rows. */
+  /** Whether the warning was logged that the history gets no more rows. */
   private boolean warnedOfLeftBehind;
 
-  /** What was due when nothing was left of it. */
+  /** The last work that was completed. */
   private volatile @Nullable Due done;
 
   private volatile long bytes;
@@ -75,8 +74,8 @@ public final class HistoryExpiry {
    *
    * @param through newest end of the rows
    * @param state of the history, which changes when it gets more rows
-   * @param urgent whether the history is too large. Then steps are as long as those that fill it,
-   *     and have no pauses, so that it can't grow faster than it shrinks
+   * @param urgent whether the history is too large. Urgent steps have no pauses, and delete as many
+   *     rows as pruning moves in a step. So the history can't grow faster than it shrinks
    */
   private record Due(long through, History.State state, boolean urgent) {
     int rowsMax() {
@@ -87,7 +86,7 @@ public final class HistoryExpiry {
   /**
    * Creates the task. The caller calls {@link #check} once a {@link #PERIOD}.
    *
-   * @param config null if this instance keeps no history. What the store has of one then expires
+   * @param config null if this instance runs without a history. An existing history then expires
    * @param responsible whether this instance deletes: it leads, or it has a history of its own
    * @param readers may block on the database
    */
@@ -124,7 +123,7 @@ public final class HistoryExpiry {
     this.clock = clock;
   }
 
-  /** Starts to delete what is due, unless that is in progress. Never waits. */
+  /** Starts to delete the due rows, unless that is in progress. Never waits. */
   public void check() {
     job.start();
   }
@@ -162,7 +161,7 @@ public final class HistoryExpiry {
     return revisionLog.shared() ? expire.run() : sequencer.runBetweenBatches(expire).join();
   }
 
-  /** Finds out what is to be deleted; null if that is nothing. */
+  /** Finds the rows to delete; null if there are none. */
   private @Nullable Due due() throws LogException {
     History history = revisionLog.history();
     if (history == null) {
@@ -187,7 +186,7 @@ public final class HistoryExpiry {
   }
 
   private boolean isTooLarge(History history, HistoryConfig limits) throws LogException {
-    // A database server doesn't give the log what the history leaves.
+    // On a database server, the log can't reuse the space that the history frees.
     boolean found = sequencer.foundNoSpace() && !revisionLog.shared();
     if (found && makingRoomTo == Long.MAX_VALUE) {
       makingRoomTo = bytes - (bytes + 9) / 10;
@@ -204,7 +203,10 @@ public final class HistoryExpiry {
     return false;
   }
 
-  /** Whether the newest time is of a clock that was ahead. The last step makes it unknown. */
+  /**
+   * Whether the newest time came from a clock that was ahead. The last step of an expiry clears
+   * such times.
+   */
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];
     boolean wrong = newest > now.plus(History.CLOCKS_DIFFER_MAX).toEpochMilli();

@@ -19,9 +19,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole store as it was at a moment, as if it had been compacted there. Users, roles and leases
- * are today's. A key whose lease has ended since gets it back for a minute, as after the restore of
- * a snapshot: a holder that still lives renews it, and otherwise the key goes. Alarms are left out.
+ * A whole store at an earlier moment, as if it had been compacted there. Users, roles and leases
+ * are the current ones. A lease that has expired since is granted again for a minute, as after a
+ * restore. A live holder renews that lease; otherwise its keys are deleted. Alarms are left out.
  *
  * <p>Used by one thread, which blocks on the database.
  */
@@ -29,7 +29,7 @@ public final class HistoryImage {
   /** Rows that are read at a time, with their values. */
   private static final int ROWS_PER_READ = 64;
 
-  /** The time to live of leases that have ended since, whose own isn't known any more. */
+  /** The time to live of leases that have ended since. Their original one is unknown. */
   private static final long LEASE_SECONDS = 60;
 
   private final RevisionLog log;
@@ -43,7 +43,7 @@ public final class HistoryImage {
   }
 
   /**
-   * Finds the keys of a store that no server of a file uses.
+   * Loads a store's keys at a moment. If the store is a file, no server may be using it.
    *
    * @throws io.grpc.StatusRuntimeException if the moment is before the history's beginning
    */
@@ -77,7 +77,7 @@ public final class HistoryImage {
     return view;
   }
 
-  /** Passes the store on as {@link RevisionLog#scan} does. */
+  /** Visits the store as {@link RevisionLog#scan} does. */
   public void scan(RevisionLog.ScanVisitor visitor) throws LogException {
     Set<Long> leases = leases();
     log.scan(0, new Settings(visitor, leases));
@@ -103,8 +103,8 @@ public final class HistoryImage {
   }
 
   /**
-   * Checks that the rows which a server has deleted meanwhile belong to keys that the history
-   * doesn't keep. The image lacks these, as it does at older revisions.
+   * Checks that the rows pruned during the scan belong to excluded keys. The image lacks those
+   * keys, as it does at older revisions.
    */
   private void requireComplete() throws LogException {
     History history = log.history();
@@ -145,11 +145,11 @@ public final class HistoryImage {
     return ids;
   }
 
-  /** Passes on the head and the meta rows of today, as far as they belong to the image. */
+  /** Passes on the current head, and the current meta rows that belong to the image. */
   private final class Settings implements RevisionLog.ScanVisitor {
     private final RevisionLog.ScanVisitor visitor;
 
-    /** Those that keys need. The ones that still live are passed on and removed. */
+    /** The leases of the image's keys. The scan passes on each live lease and removes it here. */
     private final Set<Long> leases;
 
     Settings(RevisionLog.ScanVisitor visitor, Set<Long> leases) {

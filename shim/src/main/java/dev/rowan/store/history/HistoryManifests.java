@@ -29,29 +29,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the Kubernetes objects of a request for manifests, page by page. Their values stay in
- * memory until the manifests are written, because these have an order of their own. Used by one
- * thread at a time, which blocks on the database.
+ * Collects the Kubernetes objects of a request for manifests, page by page. Manifests have their
+ * own order, so the values stay in memory until all manifests are written. Used by one thread at a
+ * time, which blocks on the database.
  *
- * <p>An object keeps its owners only if they exist. So later pages look for living objects with the
- * names of these, wherever the caller may read. If only missing objects are wanted, those whose
- * controller exists are left out, since it makes them again.
+ * <p>An object keeps an owner reference only if the owner exists. So later pages search all keys
+ * that the caller may read for live objects with the owners' names. A request for missing objects
+ * omits an object whose controller exists, because the controller recreates it.
  *
  * <p>A namespace may have thousands of pods. So the values of objects with a controller don't stay
- * in memory. The last pages read those again that no controller makes.
+ * in memory. The last pages read a value again if no controller will recreate its object.
  */
 public final class HistoryManifests {
 
-  /** Bytes of the objects in one file. */
+  /** Most bytes of the objects in one file. */
   private static final long BYTES_MAX = 64L << 20;
 
-  /** Bytes of an object without its value, about. */
+  /** Approximate bytes of an object without its value. */
   private static final long DEPENDENT_BYTES = 1 << 10;
 
   /** Bytes of heap that a name in a set takes, without its characters. */
   private static final long NAME_BYTES = 80;
 
-  /** Reads the newest revision, whichever it is at that page. */
+  /** Makes each page read the revision that is newest at that time. */
   private static final long NOW = Long.MAX_VALUE;
 
   private final HistoryStore store;
@@ -61,12 +61,12 @@ public final class HistoryManifests {
   private final Semaphore memory;
   private final Manifests manifests;
 
-  /** Whether only objects are wanted that don't exist now. */
+  /** Whether the request selects only objects that don't exist now. */
   private final boolean missingOnly;
 
   private final Set<ByteString> seen = new HashSet<>();
 
-  /** Names of objects that may exist and belong to the collected ones. */
+  /** Names of the owners and Services of the collected objects. They need not exist. */
   private final Set<String> related = new HashSet<>();
 
   private final List<Dependent> dependents = new ArrayList<>();
@@ -77,10 +77,10 @@ public final class HistoryManifests {
   /** Bytes of {@link #dependents} and {@link #related}. */
   private long trackedBytes;
 
-  /** An object that its controller may make again, without its value. */
+  /** An object that its controller may recreate, without its value. */
   private record Dependent(HistoryPage.Found row, KubernetesObject object) {}
 
-  /** Reads a page. Returns what to do next; null at the end. */
+  /** Reads a page. Returns the next step; null at the end. */
   private interface Step {
     @Nullable Step run() throws LogException;
   }
@@ -89,7 +89,7 @@ public final class HistoryManifests {
    * Prepares the collection.
    *
    * @param readable whether the caller may read a key outside of the request's range
-   * @param memory of all collections together, in KiB
+   * @param memory the budget that all collections share, in KiB
    */
   HistoryManifests(
       HistoryStore store,
@@ -122,7 +122,7 @@ public final class HistoryManifests {
     return new ManifestFile(documents().iterator(), store.decoding(), this::takeMemory);
   }
 
-  /** Gives the memory back. The documents must not be read any more. */
+  /** Releases the memory. Don't read the documents afterwards. */
   public void close() {
     memory.release(takenKib);
     takenKib = 0;
@@ -163,7 +163,7 @@ public final class HistoryManifests {
     };
   }
 
-  /** Reads the objects again whose controllers neither exist nor come back. */
+  /** Reads objects again if their controller neither exists nor is among the manifests. */
   private @Nullable Step orphans() {
     return orphans(
         dependents.stream()
@@ -197,7 +197,7 @@ public final class HistoryManifests {
     return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
-  /** Adds objects of a page. Of a key that comes twice, the first counts. */
+  /** Adds the objects of a page. If a key occurs twice, its first row counts. */
   private int add(List<HistoryPage.Found> page, KeyIndexView now)
       throws LogException, HistoryRows.GoneException {
     Map<ByteString, HistoryPage.Found> unseen = new LinkedHashMap<>();
@@ -218,7 +218,7 @@ public final class HistoryManifests {
   }
 
   private void add(LogRow row) {
-    seen.add(row.key()); // the page is read again if a later row has gone
+    seen.add(row.key()); // the page is read again if a later row was deleted
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {
       manifests.skip(row.key(), row.value());
@@ -236,7 +236,7 @@ public final class HistoryManifests {
     }
   }
 
-  /** Takes the memory for the objects and for their text, and gives back what is left over. */
+  /** Reserves memory for the objects and their text, and releases any excess. */
   private void takeMemory(long textBytes) {
     long allBytes = manifests.bytes() + trackedBytes;
     long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
@@ -262,7 +262,7 @@ public final class HistoryManifests {
         row -> Optional.ofNullable(KubernetesObject.of(row.key(), row.value())).ifPresent(target));
   }
 
-  /** Passes on the rows that there is time for, and at least one. Returns their number. */
+  /** Passes rows to the target until the time limit, but at least one. Returns their number. */
   private int read(List<HistoryPage.Found> page, Consumer<LogRow> target)
       throws LogException, HistoryRows.GoneException {
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);

@@ -8,17 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of the past without their values.
+ * A page of the history's rows, without their values.
  *
- * @param last the last row that was looked at, which a filter may have left out; null if no row
- *     follows
+ * @param last the last row that was scanned, even if a filter left it out; null if no row follows
  */
 record HistoryPage(List<Found> rows, @Nullable Place last) {
   /**
    * A change of a key.
    *
    * @param id the change's own row
-   * @param content what the change put, or what it deleted; null if that isn't known
+   * @param content the row that the change put or deleted; null if it is unknown
    */
   record Found(long id, ByteString key, boolean deleted, @Nullable BareRow content) {
     static Found put(BareRow row) {
@@ -34,7 +33,7 @@ record HistoryPage(List<Found> rows, @Nullable Place last) {
     }
   }
 
-  /** The rows that have the contents, without those that aren't known. */
+  /** The ids of the rows with the contents. Skips unknown contents. */
   static long[] contentIds(List<Found> rows) {
     return rows.stream().mapToLong(HistoryPage::contentId).filter(id -> id >= 0).toArray();
   }

@@ -4,8 +4,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
 /**
- * Rejects a request for the past, with a text that says what can be asked instead. gRPC sends its
- * status unchanged.
+ * Rejects a request to the history. The text says how to correct the request. gRPC sends the status
+ * unchanged.
  */
 public final class HistoryRejection extends StatusRuntimeException {
   private static final long serialVersionUID = 1;
@@ -17,23 +17,23 @@ public final class HistoryRejection extends StatusRuntimeException {
     super(code.toStatus().withDescription(OWN + text));
   }
 
-  /** What a rejection of a request tells a user of the command line. */
+  /** The text of a rejection for the command line, without the prefix. */
   public static String textOf(StatusRuntimeException rejection) {
     String text = String.valueOf(rejection.getStatus().getDescription());
     return text.startsWith(OWN) ? text.substring(OWN.length()) : text;
   }
 
-  /** The request asks for what isn't kept. */
+  /** The history doesn't cover the request. */
   static HistoryRejection outOfRange(String text) {
     return new HistoryRejection(Status.Code.OUT_OF_RANGE, text);
   }
 
-  /** The request makes no sense. */
+  /** The request is invalid. */
   static HistoryRejection invalid(String text) {
     return new HistoryRejection(Status.Code.INVALID_ARGUMENT, text);
   }
 
-  /** The answer would be too large. */
+  /** The response would be too large. */
   static HistoryRejection tooMuch(String text) {
     return new HistoryRejection(Status.Code.RESOURCE_EXHAUSTED, text);
   }

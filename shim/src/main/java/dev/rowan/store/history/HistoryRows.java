@@ -13,12 +13,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows by their ids, wherever they are: in memory, in the log or in the history. A row only
- * moves from the log to the history, so it is found if they are read in this order. Blocks on the
- * database. Any thread.
+ * Reads rows by id from the cache, the log or the history, in this order. Rows move only from the
+ * log to the history, so this order misses none. Blocks on the database. Any thread.
  */
 final class HistoryRows {
-  /** Rows that are read with their values only to learn their lengths, at a time. */
+  /** Moved rows in one read. The read fetches their values only to measure them. */
   private static final int MOVED_MAX = 16;
 
   private final RevisionLog log;
@@ -29,7 +28,7 @@ final class HistoryRows {
     this.values = values;
   }
 
-  /** A row is in neither place: it was deleted since its id was found. Find the rows again. */
+  /** A row was deleted after its id was found. The caller must repeat its search. */
   static final class GoneException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -83,7 +82,7 @@ final class HistoryRows {
     return rows;
   }
 
-  /** Reads rows with their values. The caller knows that these fit into memory. */
+  /** Reads rows with their values. The caller ensures that the values fit into memory. */
   List<LogRow> whole(long[] ids) throws LogException, GoneException {
     return complete(wholeOrGone(ids));
   }

@@ -30,20 +30,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's history: what it held at a moment, and what changed. The answers have no header. Blocks
- * on the database. Any thread.
+ * Reads a store's history: the state at a moment, and the changes between two moments. The
+ * responses have no header. Blocks on the database. Any thread.
  */
 public final class HistoryStore {
   /** A command reads most values once. */
   private static final long CACHE_BYTES = 1 << 20;
 
-  /** Rows in one answer at most. */
+  /** Most rows in one response. */
   static final int ROWS_MAX = 500;
 
-  /** Attempts at a read whose rows are deleted while it reads them. */
+  /** Most attempts of a read whose rows are deleted concurrently. */
   private static final int ATTEMPTS_MAX = 10;
 
-  /** Time to look for rows that pass a filter. The client continues with its next request. */
+  /**
+   * Time limit of a search for rows that pass a filter. The client continues with its next request.
+   */
   private static final Duration SEARCH_MAX = Duration.ofMillis(100);
 
   /** The moment of a request that names none. */
@@ -66,8 +68,8 @@ public final class HistoryStore {
   /**
    * Opens the history of a store.
    *
-   * @param index which a server keeps current
-   * @param config null if nothing is kept after a compaction
+   * @param index kept current by a server
+   * @param config null if pruning moves no rows into the history
    */
   public HistoryStore(
       RevisionLog log,
@@ -133,7 +135,7 @@ public final class HistoryStore {
     return decoding;
   }
 
-  /** The revision that a moment means. */
+  /** Resolves a moment to a revision. */
   long revision(Moment at) throws LogException {
     return attempt(view -> moments.revision(at, view));
   }
@@ -180,8 +182,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Rejects an answer that may lack rows. A key's own change is all that the key was at that
-   * revision, however old it is.
+   * Rejects a response that may lack rows. Accepts a single key's change at exactly this revision,
+   * however old: that row is the key's whole state.
    */
   private void requireRetained(
       long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view) throws LogException {
@@ -207,7 +209,9 @@ public final class HistoryStore {
     return Moment.newBuilder().setRevision(revision).setTimeMs(timeMillis).build();
   }
 
-  /** Adds the rows' times. Returns them, followed by those of some more revisions. */
+  /**
+   * Sets the rows' times. Returns those times, followed by the times of the {@code more} revisions.
+   */
   private long[] times(List<HistoryRow.Builder> rows, long... more) throws LogException {
     long[] revisions = new long[rows.size() + more.length];
     for (int i = 0; i < rows.size(); i++) {
@@ -253,7 +257,7 @@ public final class HistoryStore {
     });
   }
 
-  /** The revision after which changes are wanted; 0 for all that are known. */
+  /** The revision after which the requested changes begin; 0 for all known changes. */
   private long since(Moment since, KeyIndexView view) throws LogException {
     return since.equals(NOW) ? 0 : moments.since(since, view);
   }
@@ -265,7 +269,10 @@ public final class HistoryStore {
     }
   }
 
-  /** The id below which changes are wanted: those up to a revision, or the next ones of a page. */
+  /**
+   * The exclusive upper bound of the ids: the end of {@code until}, or the end of the previous
+   * page.
+   */
   private long before(KeyIndexView view, HistoryChangesRequest request, KeyRange range, long until)
       throws LogException {
     long revision = request.getBeforeRevision();
@@ -279,12 +286,13 @@ public final class HistoryStore {
       throw HistoryRejection.invalid("before_key is outside of the range");
     }
     long last = changes.idOf(view, request.getBeforeKey(), revision);
-    return last > 0 ? last : RowId.last(revision) + 1; // it is gone, but not the others
+    // If the row has expired, resume at the end of its revision.
+    return last > 0 ? last : RowId.last(revision) + 1;
   }
 
   /**
-   * The Kubernetes objects of a range at a moment, or those that were deleted since, as documents
-   * of YAML. For a caller who may read all keys.
+   * YAML documents of a range's Kubernetes objects at a moment, or of its deleted objects. The
+   * caller must be allowed to read all keys.
    */
   public Stream<String> manifests(HistoryManifestsRequest request) throws LogException {
     HistoryManifests manifests = manifests(request, _ -> true);
@@ -305,14 +313,17 @@ public final class HistoryStore {
     return new HistoryManifests(this, request, readable, manifestMemory);
   }
 
-  /** Takes a page, which may come again if one of its rows has gone. */
+  /** Receives a page. The page is repeated if one of its rows was deleted. */
   interface PageVisitor {
-    /** Returns how many rows it has taken: at least one, if there are any. The rest come again. */
+    /**
+     * Returns the number of rows that it consumed: at least one, unless the page is empty. The next
+     * page repeats the rest.
+     */
     int take(List<HistoryPage.Found> page, KeyIndexView now)
         throws LogException, HistoryRows.GoneException;
   }
 
-  /** Reads keys of a moment. Returns those that are left; null after the last ones. */
+  /** Reads a page of keys at a revision. Returns the remaining keys; null after the last page. */
   @Nullable KeysWanted page(KeysWanted wanted, long revision, PageVisitor visitor)
       throws LogException {
     return attempt(
@@ -326,7 +337,7 @@ public final class HistoryStore {
         .orElse(null);
   }
 
-  /** The revision after which changes are wanted; 0 for all that are known. */
+  /** The revision after which the requested changes begin; 0 for all known changes. */
   long since(Moment since) throws LogException {
     return attempt(view -> since(since, view));
   }
@@ -334,7 +345,7 @@ public final class HistoryStore {
   /**
    * Reads deletions, newest first.
    *
-   * @return the id below which the next ones are; 0 after the last ones
+   * @return the {@code beforeId} of the next page; 0 after the last page
    */
   long deletions(KeysWanted wanted, long since, long beforeId, PageVisitor visitor)
       throws LogException {

@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a request asks for.
+ * The keys that a request selects.
  *
- * @param filter leaves keys of the range out; null if all are wanted
+ * @param filter selects keys within the range; null selects all
  * @param required bytes in every key that passes the filter; may be empty
  */
 record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString required) {
@@ -20,7 +20,10 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
     return new KeysWanted(range, null, ByteString.EMPTY);
   }
 
-  /** A range whose keys contain some bytes, and belong to a namespace. Empty ones allow all. */
+  /**
+   * The keys of a range that contain some bytes and belong to a namespace. An empty argument
+   * matches all keys.
+   */
   static KeysWanted filtered(KeyRange range, ByteString containing, String namespace) {
     KeySelection selection = new KeySelection(containing, namespace);
     return containing.isEmpty() && namespace.isEmpty()
@@ -55,9 +58,9 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
   }
 
   /**
-   * How many rows to read at a time to find so many.
+   * The number of rows to read at a time, while {@code missing} rows are still needed.
    *
-   * @param searched with a filter, which most rows may not pass
+   * @param searched the number to read with a filter, because most rows may not pass it
    */
   int batch(int missing, int searched) {
     return filter == null ? Math.min(missing + 1, History.ROWS_MAX) : searched;

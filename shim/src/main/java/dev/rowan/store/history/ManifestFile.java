@@ -4,17 +4,20 @@ import java.util.Iterator;
 import java.util.function.LongConsumer;
 
 /**
- * A file of manifests in parts. It prints each document only when the parts before it are read.
- * Used by one thread at a time.
+ * A file of manifests that is read in parts. Prints a document only after the caller has read the
+ * parts before it. Used by one thread at a time.
  */
 public final class ManifestFile {
   /** Characters after which a part takes no further document. */
   private static final int PART_CHARS = 256 << 10;
 
-  /** Characters of a text that is sent whole. At three bytes each, clients take it by default. */
+  /**
+   * Most characters that are sent as one part. At three bytes each, they fit a client's default
+   * limit.
+   */
   private static final int WHOLE_CHARS_MAX = 1 << 20;
 
-  /** Characters of a file. Small objects can have a long YAML. */
+  /** Most characters of a file. A small object can have a long YAML. */
   private static final long CHARS_MAX = 512L << 20;
 
   private static final String SEPARATOR = "---\n";
@@ -23,7 +26,7 @@ public final class ManifestFile {
   private final Decoding decoding;
   private final LongConsumer memory;
 
-  /** Text that is printed, and has been returned up to {@link #sent}. */
+  /** Printed text. The caller has read it up to {@link #sent}. */
   private String waiting = "";
 
   private int sent;
@@ -33,7 +36,7 @@ public final class ManifestFile {
   /**
    * Prepares the file.
    *
-   * @param memory receives how many bytes the waiting text takes, and may reject the request
+   * @param memory receives the size of the waiting text in bytes, and may reject the request
    */
   ManifestFile(Iterator<String> documents, Decoding decoding, LongConsumer memory) {
     this.documents = documents;
@@ -79,7 +82,7 @@ public final class ManifestFile {
     waiting = text + last;
   }
 
-  /** After a line if possible, and never within a character. */
+  /** Ends a part after a line if possible, and never within a character. */
   private int endOfPart() {
     int end = sent + PART_CHARS;
     if (end >= waiting.length() || waiting.length() <= WHOLE_CHARS_MAX) {

@@ -13,8 +13,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds revisions for times and times for revisions, and rejects what is before the history's
- * beginning. Blocks on the database. Any thread.
+ * Converts between times and revisions. Rejects moments before the history begins. Blocks on the
+ * database. Any thread.
  */
 final class Moments {
   /** The revision of an empty store. */
@@ -34,9 +34,9 @@ final class Moments {
   }
 
   /**
-   * The revision that a request means.
+   * Resolves a requested moment to a revision.
    *
-   * @param view a current one
+   * @param view must be current
    */
   long revision(Moment asked, KeyIndexView view) throws LogException {
     if (asked.getRevision() < 0 || asked.getTimeMs() < 0) {
@@ -64,7 +64,7 @@ final class Moments {
       return beforeAll(asked.getTimeMs(), view);
     }
     if (found < view.revision() && times(new long[] {found + 1})[0] == 0) {
-      throw unknown(asked.getTimeMs(), found); // later ones may be as old
+      throw unknown(asked.getTimeMs(), found); // later revisions may be just as old
     }
     if (behind && asked.getTimeMs() > times(new long[] {view.revision()})[0]) {
       throw afterLast(view);
@@ -72,7 +72,10 @@ final class Moments {
     return Math.min(found, view.revision());
   }
 
-  /** The revision after which all changes since a moment come, and perhaps some just before it. */
+  /**
+   * The revision after which changes since a moment begin. They may include changes from just
+   * before the moment.
+   */
   long since(Moment asked, KeyIndexView view) throws LogException {
     long revision = revision(asked, view);
     long earlierMillis = asked.getTimeMs() - History.TIME_PRECISION.toMillis();
@@ -105,8 +108,8 @@ final class Moments {
   }
 
   /**
-   * The revision at a time that is earlier than all known ones: that of the empty store, if the
-   * time of the first write is known. It isn't if the store is older than its history.
+   * Resolves a time before all known times. Returns the empty store's revision if the time of the
+   * first write is known. That time is unknown if the store is older than its history.
    */
   private long beforeAll(long timeMillis, KeyIndexView view) throws LogException {
     long oldest = oldest(view);
@@ -123,9 +126,7 @@ final class Moments {
     return FIRST;
   }
 
-  /**
-   * Searches for the first revision with a known time after this one; {@code newest + 1} if none.
-   */
+  /** Finds the first revision with a later known time; {@code newest + 1} if there is none. */
   private long firstAfter(long timeMillis, long oldest, long newest) throws LogException {
     long from = oldest;
     long to = newest + 1;
@@ -140,7 +141,7 @@ final class Moments {
     return from;
   }
 
-  /** Names the first known time, because the store is older than that. */
+  /** A rejection that names the first known time. The store is older than that time. */
   private HistoryRejection beforeTimes(long timeMillis, long oldest, long newest)
       throws LogException {
     long from = firstAfter(0, oldest, newest);
@@ -154,7 +155,7 @@ final class Moments {
                 + " on");
   }
 
-  /** The revision from which on everything is known, except keys that the history doesn't keep. */
+  /** The oldest revision that is complete, except for excluded keys. */
   long oldest(KeyIndexView view) throws LogException {
     History history = log.history();
     long inLog = Math.max(FIRST, view.compactRevision());
@@ -162,8 +163,8 @@ final class Moments {
   }
 
   /**
-   * Rejects a revision whose rows may be deleted. Call it after these are read, because the oldest
-   * ones are deleted meanwhile.
+   * Rejects a revision whose rows may have expired. Call it after reading the rows, because rows
+   * can expire during the read.
    */
   void requireRetained(long revision, KeyRange range, KeyIndexView view) throws LogException {
     if (revision >= view.compactRevision()) {
@@ -202,9 +203,9 @@ final class Moments {
   }
 
   /**
-   * The times of revisions, in milliseconds since 1970; 0 for those that aren't known. A clock that
-   * was ahead after a boot has stored times in the future, which {@link HistoryExpiry} clears once
-   * it trusts the clock again.
+   * The times of revisions, in milliseconds since 1970; 0 if unknown. Times in the future count as
+   * unknown: a clock that was ahead after a boot stored them. {@link HistoryExpiry} clears them
+   * once it trusts the clock again.
    */
   long[] times(long[] revisions) throws LogException {
     History history = log.history();

@@ -11,11 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives rows the form that a request asks for, and reads their values only if it needs them. Blocks
- * on the database. Any thread.
+ * Builds rows in the requested form. Reads their values only if the form needs them. Blocks on the
+ * database. Any thread.
  */
 final class RowForms {
-  /** Bytes of an answer's rows, unless a single one has more: clients take 4 MiB by default. */
+  /**
+   * Most bytes of a response's rows, unless a single row is larger. Clients accept 4 MiB by
+   * default.
+   */
   static final int BYTES_MAX = 2 << 20;
 
   private final HistoryRows rows;
@@ -26,13 +29,13 @@ final class RowForms {
     this.decoding = decoding;
   }
 
-  /** How a request wants its values. */
+  /** The requested form of the values. */
   record Form(ValueForm form, boolean showSecrets) {}
 
   /**
-   * Makes the rows of an answer, without times.
+   * Builds the rows of a response, without times.
    *
-   * @return fewer rows than were found if they have many bytes or take long, but at least one
+   * @return at least one row; fewer than were found if they are too large or take too long
    */
   List<HistoryRow.Builder> of(List<HistoryPage.Found> found, Form form)
       throws LogException, HistoryRows.GoneException {
@@ -73,7 +76,7 @@ final class RowForms {
     return found.subList(from, to);
   }
 
-  /** The rows with the values; null for those that have none or whose value isn't wanted. */
+  /** Reads the values. An element is null if the row has no value, or if the form needs none. */
   private List<@Nullable LogRow> values(List<HistoryPage.Found> part, Form form)
       throws LogException, HistoryRows.GoneException {
     List<@Nullable LogRow> values = new ArrayList<>(part.size());

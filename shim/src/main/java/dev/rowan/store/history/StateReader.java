@@ -16,11 +16,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a range held at a revision, in key order.
+ * Reads the state of a range at a revision, in key order.
  *
  * <p>The key index names every row that isn't pruned, and the history has the others. A row may
- * move while it is read. So the view of the index must be older than the look into the history:
- * then a row that the view lacks has moved already, and one that is in both counts once.
+ * move during the read. So take the index view before reading the history. A row that the view
+ * lacks has then moved already. A row that is in both counts once.
  *
  * <pre>
  * at revision 7      index view     history
@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class StateReader {
-  /** Rows of the history between two looks at the time. MariaDB may take 160 ms for 1,000. */
+  /**
+   * Rows of the history to read between two checks of the time limit. MariaDB may take 160 ms for
+   * 1,000.
+   */
   private static final int SEARCHED = 250;
 
   private final RevisionLog log;
@@ -41,16 +44,16 @@ final class StateReader {
     this.rows = rows;
   }
 
-  /** A key's row. The history's come with their columns. */
+  /** A key's row. Only a row from the history has its columns in {@code row}. */
   private record KeyRow(ByteString key, long id, @Nullable BareRow row) {}
 
   /**
-   * Reads a page. Keys that the history doesn't keep are left out of ranges at compacted revisions,
-   * because some of their rows are pruned.
+   * Reads a page. At a compacted revision, a range omits excluded keys, because some of their rows
+   * are pruned.
    *
-   * @param view the newest one, or an older one
+   * @param view need not be the newest
    * @param rowsMax below {@link History#ROWS_MAX}
-   * @param search time to look for rows that pass the filter
+   * @param search time limit of a search for rows that pass the filter
    */
   HistoryPage read(
       KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
@@ -72,7 +75,7 @@ final class StateReader {
               ? History.Page.EMPTY
               : history.at(revision, wanted.inHistory(from), batch);
       last = moved.last();
-      // The history's rows may end before the range does. The index's must not go beyond.
+      // The history's page may end before the range does. Cut the index's rows off there too.
       ByteString to = last == null ? wanted.to() : last.nextKey();
       List<KeyRow> merged =
           merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system's clock once it has run evenly for some time. A machine that boots or resumes may be
- * years ahead until NTP corrects its clock. One thread at a time.
+ * The system clock, trusted only after it has run for some time without a step. After a boot or a
+ * resume, the clock may be years ahead until NTP corrects it. Used by one thread at a time.
  */
 final class SteadyClock {
   private static final Logger log = LoggerFactory.getLogger(SteadyClock.class);
@@ -17,7 +17,7 @@ final class SteadyClock {
   /** Time without a step after which the clock counts as right. */
   static final Duration STEADY_AFTER = Duration.ofMinutes(10);
 
-  /** A change that isn't one of NTP's small corrections. */
+  /** A larger change is a step, not one of NTP's small corrections. */
   private static final Duration STEP = Duration.ofMinutes(1);
 
   private final LongSupplier millis;

@@ -2,7 +2,7 @@ package dev.rowan.store.history;
 
 import java.time.Duration;
 
-/** The time after which a search ends with what it has found. */
+/** The deadline of a search, which then returns its results so far. */
 record TimeLimit(long endNanos) {
   static TimeLimit of(Duration time) {
     return new TimeLimit(System.nanoTime() + time.toNanos());

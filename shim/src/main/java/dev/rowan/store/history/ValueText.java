@@ -7,11 +7,11 @@ import dev.rowan.base.kubernetes.Undecoded;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.ValueForm;
 
-/** Shows values: objects of Kubernetes as YAML, text as it is, and everything else as hex. */
+/** Formats values: Kubernetes objects as YAML, text unchanged, and everything else as hex. */
 final class ValueText {
   private ValueText() {}
 
-  /** Adds a value to a row that has its key, in the form that is wanted. */
+  /** Adds a value to a row, in the requested form. The row must have its key already. */
   static void put(ByteString value, RowForms.Form form, HistoryRow.Builder row) {
     ByteString key = row.getKv().getKey();
     KubernetesObject object = KubernetesObject.of(key, value);

@@ -1,4 +1,4 @@
-/** What the store held at an earlier moment, and what changed since. */
+/** Reads and expires the history: the store's state at an earlier moment, and the changes since. */
 @NullMarked
 package dev.rowan.store.history;
 

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.Set;
 
 /**
- * Finds the kind of thing that a key is about, by the key's path.
+ * Derives a key's resource from the key's path.
  *
  * <pre>
  * key                                          resource                          part
@@ -21,7 +21,7 @@ final class ResourceName {
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
   private static final ByteString SERVICES = ByteString.copyFromUtf8("/registry/services/");
 
-  /** Resources that are counted as a whole once there are too many parts. */
+  /** Most resources that are counted as a whole once there are too many parts. */
   static final int WHOLE_MAX = 1_000;
 
   private ResourceName() {}
@@ -43,10 +43,11 @@ final class ResourceName {
   }
 
   /**
-   * The first of a key's prefixes that may be counted: its part, its resource, or none.
+   * The prefix under which a key is counted: its part if there is room, else its resource, else the
+   * empty prefix.
    *
    * @param known the prefixes that are counted
-   * @param max their greatest number, without {@link #WHOLE_MAX} more for resources
+   * @param max most prefixes. Resources may add {@link #WHOLE_MAX} more
    */
   static ByteString counted(ByteString key, Set<ByteString> known, int max) {
     int resource = length(key);

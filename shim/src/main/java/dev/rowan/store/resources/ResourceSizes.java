@@ -22,30 +22,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the keys of each resource and their bytes, again and again in the background. It takes up
- * to a thousand keys at a time from the index, asks the database for the lengths of their values,
- * and then rests for longer than that took. So it needs no memory for each key.
+ * Periodically counts each resource's keys and bytes in the background. A step takes up to a
+ * thousand keys from the index and queries the lengths of their values. The pause after a step is
+ * longer than the step. The count needs no memory for each key.
  */
 public final class ResourceSizes {
-  /** How often to look whether a count is due. */
+  /** Interval between checks whether a count is due. */
   public static final Duration PERIOD = Duration.ofSeconds(5);
 
-  /** Parts of resources that are counted at most, of about 200 bytes each. */
+  /** Most parts of resources that are counted. Each takes about 200 bytes. */
   private static final int PARTS_MAX = 10_000;
 
-  /** The rest after each step, and after each count, in multiples of the work. */
+  /** The pause after a step, and after a whole count, as a multiple of its working time. */
   private static final int STEP_REST = 30;
 
   private static final int COUNT_REST = 100;
 
-  /** The rest after a count for which the database had to read all values. */
+  /** The pause after a count for which the database had to read all values. */
   private static final int READING_REST = 1_000;
 
   private static final Duration COUNT_REST_MIN = Duration.ofSeconds(15);
 
   private static final Duration COUNT_REST_MAX = Duration.ofHours(1);
 
-  /** Bytes of the values of one step, if they are about as large as those of the last one. */
+  /** Target for the bytes of one step's values. The previous step gives the estimate. */
   private static final long STEP_BYTES = 32 << 20;
 
   /** No position of a log. */
@@ -58,7 +58,7 @@ public final class ResourceSizes {
   private final PacedJob job;
   private volatile Sizes measured = new Sizes(Map.of(), 0);
 
-  // Of the count that runs; used by one thread at a time.
+  // State of the running count. Used by one thread at a time.
   private Map<ByteString, Total> totals = new HashMap<>();
   private volatile ByteString next = ByteString.EMPTY;
   private int keysMax = History.ROWS_MAX;
@@ -66,7 +66,7 @@ public final class ResourceSizes {
 
   private volatile long dueNanos = System.nanoTime();
 
-  /** The position of the log that the last count began at, if it ended well. */
+  /** The log's position at the start of the last count; {@link #NONE} if that count failed. */
   private volatile long countedPosition = NONE;
 
   /**
@@ -89,7 +89,7 @@ public final class ResourceSizes {
   }
 
   /**
-   * What was counted.
+   * The result of a count.
    *
    * @param parts by prefix, such as {@code /registry/pods/default/}
    * @param timeMillis when the count ended, since 1970; 0 before the first one
@@ -130,7 +130,7 @@ public final class ResourceSizes {
     return null;
   }
 
-  /** Ends a count, also one that failed. */
+  /** Ends a count, even a failed one, and sets when the next is due. */
   private void endCount() {
     dueNanos = System.nanoTime() + restNanos(revisionLog.readsValuesForLengths(), workedNanos);
     totals = new HashMap<>();
@@ -138,7 +138,7 @@ public final class ResourceSizes {
     workedNanos = 0;
   }
 
-  /** The rest after a count that worked so long. */
+  /** The pause after a count with this working time. */
   static long restNanos(boolean readsValues, long workedNanos) {
     int times = readsValues ? READING_REST : COUNT_REST;
     return Math.clamp(times * workedNanos, COUNT_REST_MIN.toNanos(), COUNT_REST_MAX.toNanos());

@@ -10,17 +10,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
- * Counts the changes of each resource, and of its parts. The sequencer's thread counts, the timer
- * notes the counts for the rates, and any thread reads.
+ * Counts the changes of each resource, and of its parts. The sequencer's thread counts. The timer
+ * thread samples the counts for the rates. Any thread reads.
  */
 public final class ResourceWrites {
-  /** Time between two notes. */
+  /** Interval between two samples. */
   public static final Duration PERIOD = Duration.ofSeconds(10);
 
-  /** Notes of a minute. */
+  /** Samples in a minute. */
   private static final int SAMPLES = 6;
 
-  /** Parts that are counted at most, of about 200 bytes each. */
+  /** Most parts that are counted. Each takes about 200 bytes. */
   private static final int PARTS_MAX = 10_000;
 
   private final Map<ByteString, Count> parts = new ConcurrentHashMap<>();
@@ -58,13 +58,13 @@ public final class ResourceWrites {
     ByteString part = ResourceName.counted(key, parts.keySet(), PARTS_MAX);
     Count count = parts.get(part);
     if (count == null) {
-      // The rest of the key must not stay in memory with its prefix.
+      // Copy the prefix, because a substring would keep the whole key in memory.
       count = parts.computeIfAbsent(ByteString.copyFrom(part.toByteArray()), _ -> new Count());
     }
     count.writes.lazySet(count.writes.get() + 1);
   }
 
-  /** Notes the counts, once a {@link #PERIOD}. */
+  /** Samples the counts. Call it once a {@link #PERIOD}. */
   public void sample() {
     parts.values().forEach(Count::sample);
   }

@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** What fills the store, and what is written most: by resource, such as all pods. Any thread. */
+/** Reports the size and the write rate of each resource, such as all pods. Any thread. */
 public final class Resources {
-  /** Resources in one answer at most. */
+  /** Most resources in one response. */
   private static final int SHOWN_MAX = 1_000;
 
-  /** Resources that have metrics of their own. The later ones count as one, called other. */
+  /** Most resources with their own metrics. Further resources share the label "other". */
   static final int LABELS_MAX = 100;
 
   static final String OTHER = "other";
@@ -27,7 +27,7 @@ public final class Resources {
   private final ResourceSizes sizes;
   private final ResourceWrites writes;
 
-  /** Grows up to {@link #LABELS_MAX}, so that no counter ever goes back. */
+  /** Grows up to {@link #LABELS_MAX}, so that no counter ever decreases. */
   private final Set<ByteString> labelled = new HashSet<>();
 
   public Resources(ResourceSizes sizes, ResourceWrites writes) {
@@ -90,9 +90,9 @@ public final class Resources {
   }
 
   /**
-   * The resources for metrics, whose number is limited: their prefixes are the labels.
+   * The resources for the metrics. Their prefixes become labels, so their number is limited.
    *
-   * @param shown whether a prefix may be named; the others count as one
+   * @param shown whether a prefix may be a label; the rest count as "other"
    */
   public synchronized List<Resource> forMetrics(Predicate<String> shown) {
     Map<ByteString, Resource.Builder> all =

@@ -1,4 +1,4 @@
-/** What fills the store, and what is written most. */
+/** The size and the write rate of each resource, such as all pods. */
 @NullMarked
 package dev.rowan.store.resources;
 
