@@ -13,21 +13,21 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Stream;
 
-/** The agent of {@link dev.rowan.it.agent}, packed for the JVMs of servers. */
+/** Packages {@link dev.rowan.it.agent} as a jar for the JVMs of servers. */
 public final class AgentJar {
   private AgentJar() {}
 
   /**
-   * The flags of a JVM that starts with the agent, and so without what was prepared for starts: it
-   * compiles less, to be there as soon.
+   * Returns the JVM flags that load the agent. Such a JVM can't use the class cache, so the flags
+   * also limit compilation to keep the start fast.
    *
-   * @param dials the file of its {@link dev.rowan.it.agent.Dials}
+   * @param dials the file of the agent's {@link dev.rowan.it.agent.Dials}
    */
   public static List<String> flags(Path dials) {
     return List.of("-javaagent:" + Once.JAR + "=" + dials, "-XX:TieredStopAtLevel=1");
   }
 
-  /** The jar's making, once a JVM. */
+  /** Builds the jar once per JVM. */
   private static final class Once {
     static final Path JAR = make();
 

@@ -23,11 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A Chromium without a window, driven by WebDriver: it clicks and types as a user does. Elements
- * are named by CSS selectors, and awaited. Not thread-safe.
+ * Drives a headless Chromium through WebDriver. Methods name elements by CSS selectors, and wait
+ * for them to appear. Not thread-safe.
  */
 public final class Browser implements AutoCloseable {
-  /** Keys as WebDriver has them. */
+  /** WebDriver's key codes. */
   public static final String TAB = "\uE004";
 
   public static final String ENTER = "\uE007";
@@ -56,9 +56,10 @@ public final class Browser implements AutoCloseable {
   }
 
   /**
-   * The browser and its driver: those of this machine, or else of its distribution's packages.
+   * The browser and its driver. Prefers installed programs to the distribution's packages.
    *
-   * @param driver its command; empty if there is none, for the reason that was printed
+   * @param driver the driver's command; empty if there is no driver, and then the output gives the
+   *     reason
    */
   private record Programs(List<String> driver, String browser) {
     private static final String FOLDER = "/usr/lib/chromium/";
@@ -112,7 +113,7 @@ public final class Browser implements AutoCloseable {
         .getAsJsonObject();
   }
 
-  /** Loads a page anew, so that it has forgotten everything. */
+  /** Loads a page from scratch, which resets its state. */
   public void load(String page) {
     for (String each : List.of("about:blank", page)) {
       JsonObject body = new JsonObject();
@@ -126,7 +127,7 @@ public final class Browser implements AutoCloseable {
     at(selector, "/click", new JsonObject());
   }
 
-  /** Replaces what a field has. */
+  /** Replaces the text of a field. */
   public void type(String selector, String text) {
     at(selector, "/clear", new JsonObject());
     JsonObject body = new JsonObject();
@@ -134,7 +135,7 @@ public final class Browser implements AutoCloseable {
     at(selector, "/value", body);
   }
 
-  /** Does something to an element, once it is there and can be used. */
+  /** Performs an action on an element as soon as the element exists and is usable. */
   private void at(String selector, String action, JsonObject body) {
     JsonObject wanted = new JsonObject();
     wanted.addProperty("using", "css selector");
@@ -150,7 +151,7 @@ public final class Browser implements AutoCloseable {
         });
   }
 
-  /** Presses keys one after the other, wherever the focus is. */
+  /** Presses keys in sequence on the focused element. */
   public void press(String keys) {
     JsonArray actions = new JsonArray();
     keys.codePoints()
@@ -169,7 +170,7 @@ public final class Browser implements AutoCloseable {
             "{\"actions\": [{\"type\": \"key\", \"id\": \"keys\", \"actions\": " + actions + "}]}");
   }
 
-  /** The text that a user sees in an element; empty if there is none. */
+  /** The visible text of an element; empty if the element doesn't exist. */
   public String text(String selector) {
     return run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
         .getAsString();
@@ -199,7 +200,9 @@ public final class Browser implements AutoCloseable {
     chromium("Emulation.setEmulatedMedia", media.getAsJsonObject());
   }
 
-  /** What the page has logged since the last call, such as rejections of its security policy. */
+  /**
+   * Returns the console messages since the last call, such as violations of the security policy.
+   */
   public List<String> log() {
     List<String> lines = new ArrayList<>();
     post(session + "/se/log", "{\"type\": \"browser\"}")
@@ -208,12 +211,12 @@ public final class Browser implements AutoCloseable {
     return lines;
   }
 
-  /** Where downloads go. */
+  /** The folder for downloads. */
   public Path downloads() {
     return folder.resolve("downloads");
   }
 
-  /** Calls a method of Chromium's own protocol. */
+  /** Calls a method of the Chrome DevTools Protocol. */
   private void chromium(String method, JsonObject parameters) {
     JsonObject body = new JsonObject();
     body.addProperty("cmd", method);
@@ -241,7 +244,7 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  /** The browser can't do this, perhaps not yet. */
+  /** The driver rejected a command. A retry may succeed. */
   private static final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -11,12 +11,12 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** One connection to a server, and stubs over it. Safe for concurrent use. */
+/** One connection to a server, and its stubs. Thread-safe. */
 public record Client(ManagedChannel channel) implements AutoCloseable {
-  /** A call that takes longer is a failure. */
+  /** The deadline of each call. */
   public static final Duration CALL_MAX = Duration.ofSeconds(30);
 
-  /** Connects to a server on this machine; the connection is made at the first call. */
+  /** Creates a client for a server on this machine. The first call opens the connection. */
   public static Client connect(int port) {
     return new Client(
         NettyChannelBuilder.forAddress("127.0.0.1", port)
@@ -50,7 +50,7 @@ public record Client(ManagedChannel channel) implements AutoCloseable {
     return watch(channel);
   }
 
-  /** Opens a Watch stream over a channel of one's own. */
+  /** Opens a Watch stream on the given channel. */
   public static WatchSession watch(Channel channel) {
     return new WatchSession(StreamSession.open(channel, WatchGrpc.getWatchMethod()));
   }
@@ -60,7 +60,7 @@ public record Client(ManagedChannel channel) implements AutoCloseable {
     return keepAlive(channel);
   }
 
-  /** Opens a LeaseKeepAlive stream over a channel of one's own. */
+  /** Opens a LeaseKeepAlive stream on the given channel. */
   public static LeaseSession keepAlive(Channel channel) {
     return new LeaseSession(StreamSession.open(channel, LeaseGrpc.getLeaseKeepAliveMethod()));
   }

@@ -7,19 +7,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Starts real etcd servers: the oracle. */
+/** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
   private Etcd() {}
 
-  /** A server with a new data folder; returns when it serves. */
+  /** Starts a server with a new data folder, and waits until it is ready. */
   public static Server start(String... flags) {
     return over(Server.newFolder("etcd"), Ports.free(), flags);
   }
 
   /**
-   * A server whose data folder may be there already.
+   * Starts a server whose data folder may already exist, and waits until it is ready.
    *
-   * @param folder its data is below {@code data} in it
+   * @param folder the parent of the data folder, {@code data}
    */
   public static Server over(Path folder, int peerPort, String... flags) {
     int port = Ports.free();
@@ -29,24 +29,26 @@ public final class Etcd {
     return new Server("etcd", process.awaitReady(), port, folder);
   }
 
-  /** The members of a new cluster; returns when all serve. */
+  /** Starts a new cluster, and waits until all members are ready. */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
         count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags));
   }
 
-  /** Starts a member of a cluster; returns before it serves, which it may need others for. */
+  /**
+   * Starts a cluster member. Returns at once, because the member may need others to become ready.
+   */
   public static Server member(String name, int peerPort, String cluster, String... flags) {
     return member(name, Ports.free(), peerPort, cluster, Members.url(peerPort), flags);
   }
 
   /**
-   * Starts a member of a cluster, with a new folder; returns at once.
+   * Starts a cluster member with a new folder. Returns at once.
    *
-   * @param port where clients reach it
-   * @param listen the port where it listens for other members
+   * @param port the client port
+   * @param listen the peer port
    * @param cluster all members, as in --initial-cluster
-   * @param peerUrl its own of those
+   * @param peerUrl this member's URL in {@code cluster}
    */
   public static Server member(
       String name, int port, int listen, String cluster, String peerUrl, String... flags) {
@@ -75,7 +77,7 @@ public final class Etcd {
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=" + cluster,
                 "--log-outputs=stderr",
-                // Nobody cuts the power here, and the disk is shared.
+                // No test cuts the power, and other tests share the disk.
                 "--unsafe-no-fsync"));
     command.addAll(Arrays.asList(flags));
     return ServerProcess.start(command, folder.resolve("log"));

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The Go programs of the tests. Safe for concurrent use. */
+/** Builds the Go programs that the tests run. Thread-safe. */
 public final class GoBinaries {
   private static final Path BUILD = Path.of("go", "build").toAbsolutePath();
   private static final Path BINARIES = Path.of("target", "go-bin").toAbsolutePath();

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * Rowan's launcher script, as users start Rowan by it. In the repository it would build, below the
- * build that runs the tests; so it runs in a folder that has the script and what is built, and no
- * sources. The JVMs that tests run in share the folder, and with it what the first start prepares.
+ * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
+ * build during the tests. It therefore runs in a folder that holds the packaged server and no
+ * sources. All test JVMs share that folder and its class caches.
  */
 public final class Launcher {
   private static final Path DIST =
@@ -30,12 +30,12 @@ public final class Launcher {
 
   private Launcher() {}
 
-  /** A server over a new SQLite file; returns when it serves. */
+  /** Starts a server on a new SQLite file, and waits until it is ready. */
   public static Server start() {
     return start(Once.SCRIPT);
   }
 
-  /** A server over a new SQLite file, started by this script; returns when it serves. */
+  /** Starts a server on a new SQLite file with this script, and waits until it is ready. */
   public static Server start(Path script) {
     Path folder = Server.newFolder("launcher");
     int port = Ports.free();
@@ -48,12 +48,14 @@ public final class Launcher {
     return new Server("launcher", process.awaitReady(), port, folder);
   }
 
-  /** The script, in a folder that has what it starts. */
+  /** The script, in the folder that holds the packaged server. */
   public static Path script() {
     return Once.SCRIPT;
   }
 
-  /** The script in another folder, which has the same build and may get sources of its own. */
+  /**
+   * Copies the script to another folder and links the same build there. The caller may add sources.
+   */
   public static Path copy(Path folder) throws IOException {
     Path built = Once.SCRIPT.resolveSibling("shim/target/dist");
     Files.createSymbolicLink(
@@ -62,7 +64,7 @@ public final class Launcher {
     return Files.copy(Once.SCRIPT, folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
-  /** The command that starts Rowan, with more flags of the JVM's. */
+  /** The command that starts Rowan with additional JVM flags. */
   public static List<String> command(List<String> jvm, List<String> arguments) {
     List<String> command = new ArrayList<>();
     if (!jvm.isEmpty()) {
@@ -73,7 +75,7 @@ public final class Launcher {
     return command;
   }
 
-  /** The folder's making, once a JVM. */
+  /** Prepares the folder once per JVM. */
   private static final class Once {
     static final Path SCRIPT = make();
 
@@ -99,7 +101,7 @@ public final class Launcher {
       }
     }
 
-    /** When the newest of what is packaged was built: another build gets another folder. */
+    /** Returns the modification time of the newest jar, so that each build gets its own folder. */
     private static long built() throws IOException {
       long newest = 0;
       try (Stream<Path> files = Files.walk(DIST, 2)) {
@@ -130,14 +132,14 @@ public final class Launcher {
 
     /**
      * Trains the missing class caches, so that no test's server waits for that. The quick tests
-     * start too few members of quorums to gain from a cache for them.
+     * start too few quorum members to gain from a quorum cache.
      */
     private static void train(Path folder) throws IOException {
       Path dist = folder.resolve("shim/target/dist");
       if (cache(dist, "alone-*.aot").isEmpty()) {
         prepare(folder, "--version");
       }
-      // After a failed training, a marker has the cache's name.
+      // A failed training leaves a marker file that starts with the cache's name.
       String alone = cache(dist, "alone-*.aot*").orElseThrow();
       Path quorum = dist.resolve(alone.replaceFirst("alone-(.*\\.aot).*", "quorum-$1"));
       Path leftOut = Path.of(quorum + ".failed");

@@ -7,12 +7,12 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 /** A raw LeaseKeepAlive stream. */
 public record LeaseSession(StreamSession<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream)
     implements AutoCloseable {
-  /** Asks to renew a lease. */
+  /** Sends a keep-alive request. */
   public void renew(long leaseId) {
     stream.send(LeaseKeepAliveRequest.newBuilder().setID(leaseId).build());
   }
 
-  /** Takes what comes next, and fails if nothing does. */
+  /** Waits for the next response or the end of the stream. Fails after a timeout. */
   public Received<LeaseKeepAliveResponse> next() {
     return stream.next();
   }

@@ -6,16 +6,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The first members of a cluster, of whichever server: m0, m1 and so on. */
+/** Starts the initial members of an etcd or Rowan cluster, named m0, m1 and so on. */
 final class Members {
   private Members() {}
 
-  /** Starts one; returns before it serves, which it may need others for. */
+  /** Starts one member. Returns at once, because the member may need others to become ready. */
   interface Launch {
     Server member(String name, int peerPort, String cluster);
   }
 
-  /** Starts all on free ports; returns when all serve. */
+  /** Starts all members on free ports, and waits until they are ready. */
   static List<Server> start(int count, Launch launch) {
     List<Integer> ports = Stream.generate(Ports::free).limit(count).toList();
     String cluster =

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A PgBouncer in transaction mode before a PostgreSQL on this machine, which hands out the server's
- * connections in turn, so that no client has the same one for long. Not thread-safe.
+ * A PgBouncer in transaction mode, in front of a local PostgreSQL. It assigns server connections
+ * round-robin, so no client keeps one for long. Not thread-safe.
  */
 public final class PgBouncer implements AutoCloseable {
   private static final String READY = "process up";
@@ -26,10 +26,10 @@ public final class PgBouncer implements AutoCloseable {
   }
 
   /**
-   * Starts one before the server of an endpoint; returns when it serves. Where no PgBouncer can be
-   * had, the calling test is skipped.
+   * Starts a PgBouncer in front of an endpoint's server, and waits until it is ready. Ends the
+   * calling test if PgBouncer is unavailable.
    *
-   * @param poolSize connections that it has to the server for each database at most
+   * @param poolSize the maximum number of server connections per database
    */
   public static PgBouncer before(String endpoint, int poolSize) {
     List<String> program = DebianPackages.program("pgbouncer", "/usr/sbin/pgbouncer");
@@ -54,7 +54,7 @@ public final class PgBouncer implements AutoCloseable {
               .formatted(portOf(endpoint), port, users, poolSize);
       List<String> command = new ArrayList<>();
       if (System.getProperty("user.name").equals("root")) {
-        // It rejects to run as root, as PostgreSQL does.
+        // Like PostgreSQL, PgBouncer does not run as root.
         command.addAll(List.of("unshare", "--user"));
       }
       command.addAll(program);
@@ -70,22 +70,22 @@ public final class PgBouncer implements AutoCloseable {
     return Integer.parseInt(endpoint.replaceAll(".*:(\\d+)/.*", "$1"));
   }
 
-  /** The endpoint of the same database through it. */
+  /** Returns the endpoint that reaches the same database through PgBouncer. */
   public String endpoint(String direct) {
     return direct.replaceAll(":\\d+/", ":" + port + "/");
   }
 
-  /** Kills it, and every connection with it. */
+  /** Kills PgBouncer, which closes all connections. */
   public void kill() {
     process.killTree();
   }
 
-  /** Starts it again on the same port; returns when it serves. */
+  /** Restarts PgBouncer on the same port, and waits until it is ready. */
   public void startAgain() {
     process.startAgain();
   }
 
-  /** All that it has logged. */
+  /** PgBouncer's log. */
   public String log() {
     return process.log();
   }

@@ -9,29 +9,29 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Starts the packaged Rowan, as a user does: by its launcher, in a JVM of its own. */
+/** Starts the packaged Rowan as a user does: through its launcher, in a separate JVM. */
 public final class Rowan {
   /**
-   * Flags of the JVM's for suites that look for races: they need the compiler that reorders memory
-   * accesses. The other suites' servers leave it out, see the module's pom.
+   * JVM flags for suites that look for races. Those suites need the optimising compiler, which
+   * reorders memory accesses. The module's pom disables that compiler for all other servers.
    */
   public static final List<String> OPTIMISED = List.of("-XX:TieredStopAtLevel=4");
 
   private Rowan() {}
 
-  /** A server over a new SQLite file; returns when it serves. */
+  /** Starts a server on a new SQLite file, and waits until it is ready. */
   public static Server overSqlite(String... flags) {
     Path folder = Server.newFolder("rowan-sqlite");
     return start("rowan-sqlite", folder, "sqlite://" + folder.resolve("rowan.db"), flags);
   }
 
-  /** A server over a new SQLite file with this heap, in MiB; returns when it serves. */
+  /** Starts a server on a new SQLite file with a heap in MiB, and waits until it is ready. */
   public static Server withHeap(int megabytes, String... flags) {
     Path folder = Server.newFolder("rowan-heap");
     return withHeap(megabytes, folder, "sqlite://" + folder.resolve("rowan.db"), flags);
   }
 
-  /** A server over a database with this heap, in MiB; returns when it serves. */
+  /** Starts a server on a database with a heap in MiB, and waits until it is ready. */
   public static Server overWithHeap(String endpoint, int megabytes) {
     return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint);
   }
@@ -43,22 +43,22 @@ public final class Rowan {
     return new Server("rowan-heap", process.awaitReady(), port, folder);
   }
 
-  /** A server over a new PostgreSQL database; returns when it serves. */
+  /** Starts a server on a new PostgreSQL database, and waits until it is ready. */
   public static Server overPostgres(String... flags) {
     return over(PostgresServer.shared().newDatabase(), flags);
   }
 
-  /** A server over a new MariaDB database; returns when it serves. */
+  /** Starts a server on a new MariaDB database, and waits until it is ready. */
   public static Server overMariaDb(String... flags) {
     return over(MariaDbServer.shared().newDatabase(), flags);
   }
 
-  /** A server over a database that may hold data already; returns when it serves. */
+  /** Starts a server on a database that may hold data, and waits until it is ready. */
   public static Server over(String endpoint, String... flags) {
     return start("rowan-shared", Server.newFolder("rowan-shared"), endpoint, flags);
   }
 
-  /** A server over a database, {@link #OPTIMISED}; returns when it serves. */
+  /** Starts an {@link #OPTIMISED} server on a database, and waits until it is ready. */
   public static Server optimised(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-optimised");
     int port = Ports.free();
@@ -71,33 +71,33 @@ public final class Rowan {
     return "sqlite://" + Server.newFolder("rowan-file").resolve("rowan.db");
   }
 
-  /** A server over the same database, and on the same port, as another; returns when it serves. */
+  /** Starts a server on another server's port and database, and waits until it is ready. */
   public static Server beside(Server other, String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-beside");
     ServerProcess process = launch(folder, other.port(), endpoint, flags);
     return new Server("rowan-beside", process.awaitReady(), other.port(), folder);
   }
 
-  /** A server over a database that may not be there yet; returns at once. */
+  /** Starts a server on a database that may be unavailable. Returns at once. */
   public static Server starting(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-starting");
     int port = Ports.free();
     return new Server("rowan-starting", launch(folder, port, endpoint, flags), port, folder);
   }
 
-  /** Starts a server that is expected to end by itself; returns at once. */
+  /** Starts a server that is expected to exit by itself. Returns at once. */
   public static ServerProcess launch(String endpoint, String... flags) {
     return launch(Server.newFolder("rowan"), Ports.free(), endpoint, flags);
   }
 
-  /** Runs {@code rowan restore} to its end. */
+  /** Runs {@code rowan restore} and waits for it to exit. */
   public static ServerProcess restore(Path snapshot, String endpoint, String... flags) {
     ServerProcess process = restoring(snapshot, endpoint, flags);
     process.awaitExit();
     return process;
   }
 
-  /** Begins {@code rowan restore}; returns at once. */
+  /** Starts {@code rowan restore}. Returns at once. */
   public static ServerProcess restoring(Path snapshot, String endpoint, String... flags) {
     List<String> arguments =
         new ArrayList<>(List.of("restore", snapshot.toString(), "--endpoint=" + endpoint));
@@ -105,29 +105,31 @@ public final class Rowan {
     return command(arguments);
   }
 
-  /** Begins what isn't serving, {@code rowan copy} say; returns at once. */
+  /** Starts a subcommand, such as {@code rowan copy}. Returns at once. */
   public static ServerProcess command(List<String> arguments) {
     return ServerProcess.start(
         Launcher.command(List.of(), arguments), Server.newFolder("command").resolve("log"));
   }
 
-  /** The members of a new quorum, each with a folder of its own; returns when all serve. */
+  /** Starts a new quorum, and waits until all members are ready. Each member has its own folder. */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
         count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags));
   }
 
-  /** Starts a member of a quorum; returns before it serves, which it may need others for. */
+  /**
+   * Starts a quorum member. Returns at once, because the member may need others to become ready.
+   */
   public static Server member(String name, int peerPort, String cluster, String... flags) {
     return member(List.of(), name, Ports.free(), peerPort, cluster, flags);
   }
 
   /**
-   * Starts a member of a quorum, with a new folder; returns at once.
+   * Starts a quorum member with a new folder. Returns at once.
    *
-   * @param jvm flags of the JVM's
-   * @param port where clients reach it
-   * @param listen the port where it listens for other members
+   * @param jvm JVM flags
+   * @param port the client port
+   * @param listen the peer port
    * @param cluster all members, as in --initial-cluster
    */
   public static Server member(
@@ -145,7 +147,7 @@ public final class Rowan {
     return new Server("rowan-member", process, port, folder);
   }
 
-  /** A quorum's member with its data below the folder, started; returns at once. */
+  /** Starts a quorum member whose data is in the given folder. Returns at once. */
   public static Server member(Path folder, int port, String... flags) {
     String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
     return new Server("rowan-member", launch(folder, port, endpoint, flags), port, folder);

@@ -11,21 +11,21 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a server's /metrics said at one time.
+ * One scrape of a server's {@code /metrics}.
  *
- * @param series each series as it stands there, with its labels, and its value
- * @param types each metric's name and type
+ * @param series the values, keyed by the series' name and labels exactly as served
+ * @param types the type of each metric, by name
  */
 public record Scrape(Map<String, Double> series, Map<String, String> types) {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final String TYPE = "# TYPE ";
 
-  /** Asks for the metrics on a port of this machine. */
+  /** Scrapes the metrics from a local port. */
   public static Scrape of(int port) {
     return parse(ask(port, "/metrics"));
   }
 
-  /** Asks for any page. */
+  /** Returns the body of any page on a local port. */
   public static String ask(int port, String path) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
@@ -57,7 +57,7 @@ public record Scrape(Map<String, Double> series, Map<String, String> types) {
     return text.endsWith("Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(text);
   }
 
-  /** The value of a series, which must be there. */
+  /** Returns the value of a series. Fails if the series is missing. */
   public double value(String name) {
     Double value = series.get(name);
     if (value == null) {

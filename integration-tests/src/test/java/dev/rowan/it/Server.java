@@ -17,22 +17,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A running server and the port that it serves clients on. Closing it kills the process and deletes
- * its data: each etcd sets 128 MB aside, and tests start hundreds. Its log stays, below target.
+ * A running server and its client port. Closing it kills the process and deletes its data, because
+ * each etcd preallocates 128 MB and the tests start hundreds. The log remains below {@code target}.
  *
- * @param folder its data and its log
- * @param others the members of its cluster that run for its sake, and are closed with it
+ * @param folder holds the data and the log
+ * @param others other cluster members, which are closed with this server
  */
 public record Server(String name, ServerProcess process, int port, Path folder, List<Server> others)
     implements AutoCloseable {
   private static final Duration ELECTED_MAX = Duration.ofSeconds(60);
 
-  /** A server that is alone, or whose others are closed by whoever started them. */
+  /** A server that closes no other members. */
   public Server(String name, ServerProcess process, int port, Path folder) {
     this(name, process, port, folder, List.of());
   }
 
-  /** The one of these members of a cluster that leads, once there is a leader. */
+  /** Waits until one of these members is the leader, and returns it. */
   public static Server leader(List<Server> members) {
     return await()
         .atMost(ELECTED_MAX)
@@ -40,7 +40,7 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
         .orElseThrow();
   }
 
-  /** One of these members of a cluster that does not lead, with the others in its care. */
+  /** Returns a follower. Closing it also closes the other members. */
   public static Server follower(List<Server> members) {
     Server leader = leader(members);
     Server follower =
@@ -50,7 +50,7 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
         follower.name + " follower", follower.process, follower.port, follower.folder, others);
   }
 
-  /** Whether it leads its cluster, as it says itself. */
+  /** Whether this server reports itself as the leader. */
   public boolean leads() {
     try (Client client = client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());
@@ -58,17 +58,17 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
     }
   }
 
-  /** A new empty folder for a server's data and log. */
+  /** Creates an empty folder for a server's data and log. */
   public static Path newFolder(String name) {
     return Folders.kept(name);
   }
 
-  /** A new client of it. */
+  /** Creates a client for this server. */
   public Client client() {
     return Client.connect(port);
   }
 
-  /** Kills it and starts it again with the same data and port. */
+  /** Kills the server and restarts it with the same data and port. */
   public void killAndStartAgain() {
     process.kill();
     process.startAgain();

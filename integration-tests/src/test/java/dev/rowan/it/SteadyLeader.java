@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Flags of a quorum, of etcd or of Rowan, whose leader leads on while a busy machine stands still
- * for a second or two: elections take five times as long as by default.
+ * Flags that keep an etcd or Rowan leader in place while a busy machine stalls for a second or two.
+ * The election timeout is five times the default.
  */
 public final class SteadyLeader {
   private static final List<String> TIMING =
@@ -13,7 +13,7 @@ public final class SteadyLeader {
 
   private SteadyLeader() {}
 
-  /** These flags, and more. */
+  /** Returns the timing flags, followed by the given ones. */
   public static String[] flags(String... more) {
     return Stream.concat(TIMING.stream(), Stream.of(more)).toArray(String[]::new);
   }

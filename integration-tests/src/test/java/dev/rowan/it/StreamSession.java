@@ -14,11 +14,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One bidirectional stream: sends as told, and keeps what comes back in order until it is taken.
- * Sending and taking may be on different threads.
+ * One bidirectional stream. Queues the responses in order until the caller takes them. One thread
+ * may send while another receives.
  */
 public final class StreamSession<Q, R> implements AutoCloseable {
-  /** Longer than any answer takes on a busy machine. */
+  /** Longer than any response takes on a busy machine. */
   private static final Duration NEXT_MAX = Duration.ofSeconds(60);
 
   private final BlockingQueue<Received<R>> received = new LinkedBlockingQueue<>();
@@ -30,7 +30,7 @@ public final class StreamSession<Q, R> implements AutoCloseable {
             ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), new Receiver());
   }
 
-  /** What a stream brings: messages, and one end. */
+  /** An item from the stream: a message, or the stream's end. */
   public sealed interface Received<R> {
     /** A message. */
     record Response<R>(R message) implements Received<R> {}
@@ -39,7 +39,7 @@ public final class StreamSession<Q, R> implements AutoCloseable {
     record End<R>(Status status) implements Received<R> {}
   }
 
-  /** Opens a stream. A call with one request, or one answer, is a stream too. */
+  /** Opens a stream. Also works for methods with a single request or a single response. */
   public static <Q, R> StreamSession<Q, R> open(Channel channel, MethodDescriptor<Q, R> method) {
     return new StreamSession<>(channel, method, CallOptions.DEFAULT);
   }
@@ -49,23 +49,23 @@ public final class StreamSession<Q, R> implements AutoCloseable {
     requests.onNext(request);
   }
 
-  /** Says that no more requests follow; answers may still come. */
+  /** Closes the sending side. Responses may still arrive. */
   public void halfClose() {
     requests.onCompleted();
   }
 
-  /** Gives up the stream. */
+  /** Cancels the stream. */
   public void cancel() {
     requests.cancel("the client is done", null);
   }
 
-  /** Takes what comes next, and fails if nothing does. */
+  /** Waits for the next response or the end of the stream. Fails after a timeout. */
   public Received<R> next() {
     return poll(NEXT_MAX)
         .orElseThrow(() -> new IllegalStateException("nothing came in " + NEXT_MAX));
   }
 
-  /** Takes what comes next within the time. */
+  /** Waits for the next response or the end of the stream. Returns empty after the timeout. */
   public Optional<Received<R>> poll(Duration atMost) {
     try {
       return Optional.ofNullable(received.poll(atMost.toMillis(), TimeUnit.MILLISECONDS));

@@ -9,24 +9,23 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A database that a user may use who shows a certificate, and nobody else; and the files of such a
- * user.
+ * A database that requires a client certificate, and the files that a client needs.
  *
- * @param endpoint as kine is told it, without the files
- * @param root who issued both certificates
- * @param key in the form that Go and cfssl write, SEC1
+ * @param endpoint in kine's format, without the files
+ * @param root the CA certificate that issued the server's and the client's certificates
+ * @param key the client's key in SEC1 format, which Go and cfssl write
  */
 public record TlsDatabase(
     DatabaseServer server, String endpoint, Path root, Path certificate, Path key)
     implements AutoCloseable {
 
-  /** The products that have one. */
+  /** The supported databases. */
   public enum Product {
     POSTGRES,
     MARIADB
   }
 
-  /** Starts one, with the user's files in a folder. */
+  /** Starts a database, and writes the client's files to the folder. */
   public static TlsDatabase start(Product product, Path folder) {
     Authority authority = new Authority();
     Path root = authority.writeRoot(folder);

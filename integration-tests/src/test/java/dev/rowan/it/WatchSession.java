@@ -9,32 +9,32 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A raw Watch stream: what is sent and what comes is as on the wire. */
+/** A raw Watch stream. Requests and responses pass unchanged. */
 public record WatchSession(StreamSession<WatchRequest, WatchResponse> stream)
     implements AutoCloseable {
-  /** Asks for a watcher. */
+  /** Sends a create request. */
   public void create(WatchCreateRequest.Builder request) {
     stream.send(WatchRequest.newBuilder().setCreateRequest(request).build());
   }
 
-  /** Asks to end a watcher. */
+  /** Sends a cancel request. */
   public void cancelWatch(long watchId) {
     WatchCancelRequest request = WatchCancelRequest.newBuilder().setWatchId(watchId).build();
     stream.send(WatchRequest.newBuilder().setCancelRequest(request).build());
   }
 
-  /** Asks how far the stream's watchers are. */
+  /** Sends a progress request. */
   public void progress() {
     WatchProgressRequest request = WatchProgressRequest.getDefaultInstance();
     stream.send(WatchRequest.newBuilder().setProgressRequest(request).build());
   }
 
-  /** Takes what comes next, and fails if nothing does. */
+  /** Waits for the next response or the end of the stream. Fails after a timeout. */
   public Received<WatchResponse> next() {
     return stream.next();
   }
 
-  /** Takes what comes next within the time. */
+  /** Waits for the next response or the end of the stream. Returns empty after the timeout. */
   public Optional<Received<WatchResponse>> poll(Duration atMost) {
     return stream.poll(atMost);
   }

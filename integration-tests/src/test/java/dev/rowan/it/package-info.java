@@ -1,7 +1,4 @@
-/**
- * Servers as processes, and clients that speak etcd's API to them: what every integration test
- * stands on.
- */
+/** Server processes and etcd API clients for all integration tests. */
 @NullMarked
 package dev.rowan.it;
 

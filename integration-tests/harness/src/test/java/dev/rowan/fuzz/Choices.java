@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
 /**
- * Turns an input into decisions, for targets that take no bytes. After the end of the input, all
- * are 0.
+ * Turns an input into decisions, for targets that don't parse bytes. After the end of the input,
+ * every decision is 0.
  */
 public final class Choices {
   private final ByteBuffer input;
@@ -18,7 +18,7 @@ public final class Choices {
     return input.hasRemaining();
   }
 
-  /** Returns a number from 0 to below a bound, which is 256 at most. */
+  /** Returns a number from 0 up to the bound, exclusive. The bound is at most 256. */
   public int below(int bound) {
     return more() ? (input.get() & 0xff) % bound : 0;
   }
@@ -32,7 +32,7 @@ public final class Choices {
     return yes() && input.remaining() >= Long.BYTES ? input.getLong() : below(256) - 3;
   }
 
-  /** Returns bytes, {@code max} at most. */
+  /** Returns at most {@code max} bytes. */
   public ByteString bytes(int max) {
     int wanted = below(max + 1);
     int size = Math.min(input.remaining(), wanted);

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every parser must do with any input: read it, or reject it with a documented error, in time
- * and memory in proportion to the input's size. Jazzer makes the inputs from the samples.
+ * Requires a parser to read any input, or to reject it with a documented error. Time and memory
+ * must be proportional to the input's size. Jazzer derives the inputs from the samples.
  *
  * <ul>
  *   <li>{@code -Drowan.fuzz.seconds=600} runs each target for longer.
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * </ul>
  */
 public abstract class FuzzContract {
-  /** An input that takes longer never ends. */
+  /** An input that takes longer counts as a hang. */
   private static final Duration HANGING = Duration.ofSeconds(20);
 
   /** Bytes that the parser may allocate for an input of any size. */
@@ -47,7 +47,7 @@ public abstract class FuzzContract {
     return List.of();
   }
 
-  /** Parses an input. Throws what the parser doesn't document. */
+  /** Parses an input. Catches the parser's documented errors, and throws all others. */
   protected abstract void read(byte[] input) throws Exception;
 
   /** Returns samples for a target that makes its input from {@link Choices}. */
@@ -75,7 +75,10 @@ public abstract class FuzzContract {
     }
   }
 
-  /** Parses an input again if it took much memory, because the first run also loads classes. */
+  /**
+   * Checks the allocation limit. Measures twice before it fails, because the first run also loads
+   * classes.
+   */
   final void check(byte[] input) throws Exception {
     long allowed = ALLOCATED_BASE + ALLOCATED_PER_BYTE * input.length;
     if (allocatedFor(input) > allowed) {

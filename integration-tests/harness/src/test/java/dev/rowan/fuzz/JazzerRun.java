@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * <p>Only a long run is guided by coverage, because the agent takes about 6 s of CPU to start.
  */
 final class JazzerRun {
-  /** Inputs of a short run. A number, unlike a time, gives the same inputs on every machine. */
+  /** Inputs in a short run. A fixed count gives the same inputs on every machine. */
   private static final int INPUTS = 1_000;
 
   /** Where Jazzer's log begins to describe an exception or a timeout. */
@@ -49,14 +49,14 @@ final class JazzerRun {
   private final Duration timeout;
   private final Path folder;
 
-  /** Takes the time in which the target must read one input, in whole seconds. */
+  /** The target must read each input within the timeout, which counts in whole seconds. */
   JazzerRun(FuzzContract target, Duration timeout) {
     this.target = target;
     this.timeout = timeout;
     this.folder = Path.of("target", "fuzz", target.getClass().getSimpleName()).toAbsolutePath();
   }
 
-  /** Fuzzes for a time. With a time of zero, it makes a short run. */
+  /** Fuzzes for the given time. Zero selects a short run. */
   void fuzz(int seed, Duration time) throws Exception {
     Path corpus = emptied("corpus");
     List<byte[]> samples = new ArrayList<>(target.samples());

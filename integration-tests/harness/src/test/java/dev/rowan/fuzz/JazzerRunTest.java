@@ -70,7 +70,7 @@ class JazzerRunTest {
     }
   }
 
-  /** Allocates much for the file in the resource folder {@code GreedyInputs}. */
+  /** Exceeds the memory limit for the file in the resource folder {@code GreedyInputs}. */
   private static final class Greedy extends FuzzContract {
     @Override
     protected void read(byte[] input) {

@@ -14,7 +14,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Keys in each format that openssl writes, the same in every run, and a certificate. */
+/** A certificate, and keys in each format that openssl writes. They are the same in every run. */
 public final class PemSamples {
   /** Words that occur in PEM files. */
   public static final List<String> TOKENS =

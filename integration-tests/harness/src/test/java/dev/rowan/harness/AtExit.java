@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cleans up when the JVM ends, in reverse order: a server stops before its folder is deleted. The
- * JVM's own shutdown hooks have no order. Any thread.
+ * Runs cleanup steps in reverse order when the JVM exits, so that a server stops before its folder
+ * is deleted. The JVM's own shutdown hooks have no order. Thread-safe.
  */
 final class AtExit {
   private static final Deque<Runnable> STEPS = new ConcurrentLinkedDeque<>();

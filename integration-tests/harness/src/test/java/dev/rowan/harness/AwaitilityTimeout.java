@@ -6,8 +6,7 @@ import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
 /**
- * Sets how long tests await a condition if they name no limit. Awaitility's own 10 s are too short
- * on a busy machine with a slow disk.
+ * Sets Awaitility's default timeout. Its own 10 s are too short on a busy machine with a slow disk.
  *
  * <p>JUnit finds this class through {@code META-INF/services}, in each module that has the test-jar
  * of this one on its class path.

@@ -1,41 +1,41 @@
 package dev.rowan.harness;
 
-/** A database server of a test's own, which may be made to fail. */
+/** A database server that a test owns and can inject faults into. */
 public interface DatabaseServer extends AutoCloseable {
-  /** Names an empty database and returns its endpoint for Rowan. */
+  /** Returns the Rowan endpoint of a new, empty database. */
   String newDatabase();
 
-  /** Where it listens, on the loopback address. */
+  /** The server's port on the loopback address. */
   int port();
 
-  /** Cuts every connection to databases that {@link #newDatabase} named. */
+  /** Closes every connection to the databases from {@link #newDatabase}. */
   void cutConnections();
 
-  /** Rejects new connections to databases that {@link #newDatabase} named, and cuts the others. */
+  /** Rejects new connections to the databases from {@link #newDatabase}, and closes open ones. */
   void refuseConnections();
 
-  /** Takes connections again. */
+  /** Accepts connections again. */
   void acceptConnections();
 
-  /** Copies its data aside. It is not running. */
+  /** Backs up the data folder. The server must not be running. */
   void backUp();
 
-  /** Puts its data back to what {@link #backUp} copied. It is not running. */
+  /** Restores the data folder from the last {@link #backUp}. The server must not be running. */
   void putBack();
 
-  /** Kills all its processes at once, as a power cut would. */
+  /** Kills all of the server's processes at once, as a power cut would. */
   void kill();
 
-  /** Stops all its processes where they are: connections stay, and nothing is answered. */
+  /** Suspends the server's processes. Connections stay open, and requests get no response. */
   void hang();
 
-  /** Lets them go on. */
+  /** Resumes the processes after {@link #hang}. */
   void goOn();
 
-  /** Whether its process lives. */
+  /** Whether the server's process is alive. */
   boolean isRunning();
 
-  /** Starts it again on the same data and port; returns when it serves. */
+  /** Restarts the server with the same data and port, and waits until it is ready. */
   void startAgain();
 
   @Override

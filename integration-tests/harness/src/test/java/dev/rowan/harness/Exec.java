@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that ran to its end. {@link ServerProcess} is for programs that keep running.
+ * The result of a program that has exited. {@link ServerProcess} is for programs that keep running.
  *
  * @param status its exit status; 127 if it could not be started, as in a shell
  * @param output its standard output and standard error, as one text
@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 public record Exec(int status, String output) {
   private static final int NOT_STARTED = 127;
 
-  /** The longest run: kubecheck waits until namespaces are deleted. */
+  /** Timeout of a command. It is long because kubecheck waits until namespaces are deleted. */
   private static final Duration RUN_MAX = Duration.ofMinutes(16);
 
   /** Runs a command that must succeed, and returns its output. */

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** The folders of the tests' servers and programs. Any thread. */
+/** The folders of the tests' servers and programs. Thread-safe. */
 public final class Folders {
   /** Keeps programs from one build to the next. */
   static final Path CACHE =
@@ -40,8 +40,8 @@ public final class Folders {
   }
 
   /**
-   * Creates a folder that is deleted when the JVM ends. Its path is short enough for a unix socket,
-   * which has 104 bytes on macOS.
+   * Creates a folder that is deleted when the JVM exits. Its path is short enough for a Unix
+   * socket, whose path is limited to 104 bytes on macOS.
    */
   static Path temporary() {
     try {
@@ -75,7 +75,7 @@ public final class Folders {
     }
   }
 
-  /** Returns the jar that holds a resource. The jar's name has its version. */
+  /** Returns the jar that holds a resource. The jar's name includes its version. */
   static Path jarOf(URL resource) {
     try {
       return Path.of(((JarURLConnection) resource.openConnection()).getJarFileURL().toURI());

@@ -91,7 +91,7 @@ record MariaDbPrograms(Path folder) {
             "--lc-messages-dir=" + folder.resolve("share"),
             "--innodb-buffer-pool-size=64M",
             "--innodb-log-file-size=32M",
-            // At its start, a server deletes the files of others in the usual folder.
+            // A starting server deletes other servers' files in the default temp folder.
             "--tmpdir=" + data,
             "--datadir=" + data));
   }

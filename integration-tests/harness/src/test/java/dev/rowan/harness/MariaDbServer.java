@@ -28,7 +28,7 @@ public final class MariaDbServer implements DatabaseServer {
 
   private static final int CONNECTIONS = 300;
 
-  /** The server allows no fewer. */
+  /** MariaDB's minimum for {@code max_connections}. */
   private static final int CONNECTIONS_MIN = 10;
 
   private static final int TOO_MANY_CONNECTIONS = 1040;
@@ -40,13 +40,13 @@ public final class MariaDbServer implements DatabaseServer {
   private final DataFolder data;
   private final ServerProcess process;
 
-  /** Connections that leave no room for others. */
+  /** Connections that use up the server's limit. */
   private final List<Connection> occupying = new ArrayList<>();
 
   /**
    * Returns when the server accepts connections.
    *
-   * @param folder for its socket and its redo log
+   * @param folder holds the socket and the redo log
    * @param disk the parent of its data folder
    */
   private MariaDbServer(Path folder, Path disk, String... flags) {
@@ -91,7 +91,10 @@ public final class MariaDbServer implements DatabaseServer {
     return new MariaDbServer(Folders.temporary(), disk);
   }
 
-  /** Without one, the server creates an RSA key at each start, which takes up to 20 s. */
+  /**
+   * Returns the flags for a new certificate. By default, the server creates an RSA key at each
+   * start, which takes up to 20 s.
+   */
   private static List<String> certificate() {
     try {
       X509Bundle pair =
@@ -109,7 +112,7 @@ public final class MariaDbServer implements DatabaseServer {
 
   @Override
   public String newDatabase() {
-    // Rowan makes it.
+    // Rowan creates the database.
     return "mysql://root@127.0.0.1:" + port + "/rowan_" + databases.incrementAndGet();
   }
 
@@ -138,11 +141,11 @@ public final class MariaDbServer implements DatabaseServer {
     return DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/", properties());
   }
 
-  /** {@inheritDoc} There are too many already. */
+  /** {@inheritDoc} New connections fail with "too many connections". */
   @Override
   public void refuseConnections() {
     execute("SET GLOBAL max_connections = " + CONNECTIONS_MIN);
-    // An administrator may have one more, and Rowan is one here.
+    // MariaDB allows one extra connection for an administrator, and Rowan connects as root.
     while (occupying.size() <= CONNECTIONS_MIN) {
       cutConnections();
       occupy();
@@ -214,7 +217,7 @@ public final class MariaDbServer implements DatabaseServer {
       if (e.getErrorCode() != 1094) {
         throw e;
       }
-      // It was gone already.
+      // The connection was already closed.
     }
   }
 
@@ -226,8 +229,8 @@ public final class MariaDbServer implements DatabaseServer {
   @Override
   public void hang() {
     process.suspend();
-    // On a busy machine, a thread may still answer a request after the signal was sent.
-    // One list of threads may lack one that runs, if another ended meanwhile.
+    // On a busy machine, a thread may still serve a request after the signal was sent.
+    // A single listing may miss a running thread if another thread exits meanwhile.
     await()
         .pollInterval(Duration.ofMillis(5))
         .during(Duration.ofMillis(20))

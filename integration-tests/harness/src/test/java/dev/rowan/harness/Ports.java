@@ -13,9 +13,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Free ports of the loopback address. They are lower than those that the system gives to clients,
- * so no client takes one while its server is down. Each JVM locks a range of its own, so no two
- * tests get the same port. Any thread.
+ * Allocates free ports on the loopback address. They lie below the system's ephemeral range, so no
+ * client takes a server's port while the server is down. Each JVM locks its own range, so no two
+ * tests get the same port. Thread-safe.
  */
 public final class Ports {
   private static final int FIRST = 12_000;
@@ -33,10 +33,13 @@ public final class Ports {
 
   private Ports() {}
 
-  /** A range, and the lock that keeps it: a lock that nobody refers to is given up. */
+  /** A range and its lock. The JVM releases a lock that is no longer referenced. */
   private record Claim(int range, FileLock lock) {}
 
-  /** A port that nobody listened on a moment ago, and that nobody else is given soon. */
+  /**
+   * Returns a port that was free a moment ago. Later calls return it again only after the range
+   * wraps around.
+   */
   public static int free() {
     for (int attempt = 0; attempt < RANGE; attempt++) {
       int port = START + TAKEN.getAndIncrement() % RANGE;
@@ -60,7 +63,7 @@ public final class Ports {
     }
   }
 
-  /** A range that no other process has; it is this one's until it ends. */
+  /** Locks an unused range until this process exits. */
   private static Claim claim() {
     try {
       Files.createDirectories(LOCKS);

@@ -11,14 +11,14 @@ import org.tukaani.xz.XZInputStream;
 
 /**
  * PostgreSQL's programs for this platform, and an empty data folder. Both are made once on each
- * machine. Any thread.
+ * machine. Thread-safe.
  *
- * <p>PostgreSQL rejects to run as root. If the tests run as root, it runs as {@code nobody}.
+ * <p>PostgreSQL does not run as root. If the tests run as root, it runs as {@code nobody}.
  */
 final class PostgresPrograms {
   private static final boolean ROOT = System.getProperty("user.name").equals("root");
 
-  /** The system's user that runs the programs. */
+  /** The system user that runs the programs. */
   static final String USER = ROOT ? "nobody" : System.getProperty("user.name");
 
   /** Other users can't enter root's home. */

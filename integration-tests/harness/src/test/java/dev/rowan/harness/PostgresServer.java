@@ -27,7 +27,7 @@ public final class PostgresServer implements DatabaseServer {
   /**
    * Returns when the server accepts connections.
    *
-   * @param folder for its socket and its other files
+   * @param folder holds the socket and the server's other files
    * @param settings such as {@code ssl=on}
    */
   private PostgresServer(Path folder, Path data, String... settings) {
@@ -65,7 +65,10 @@ public final class PostgresServer implements DatabaseServer {
     return Shared.SERVER;
   }
 
-  /** Starts an empty server. It is durable unless a setting such as {@code fsync=off} says no. */
+  /**
+   * Starts an empty server. It is durable unless a setting such as {@code fsync=off} overrides
+   * that.
+   */
   public static PostgresServer start(String... settings) {
     Path folder = Folders.temporary();
     return new PostgresServer(folder, newData(folder), settings);
@@ -129,7 +132,7 @@ public final class PostgresServer implements DatabaseServer {
     return data;
   }
 
-  /** The system's user that runs the servers. */
+  /** The system user that runs the servers. */
   public static String systemUser() {
     return PostgresPrograms.USER;
   }
@@ -214,13 +217,13 @@ public final class PostgresServer implements DatabaseServer {
     process.startAgain();
   }
 
-  /** Ends the sessions and shuts the server down in order, as {@code pg_ctl stop} does. */
+  /** Closes all sessions and shuts the server down cleanly, as {@code pg_ctl stop} does. */
   public void stop() {
     process.signal("INT");
     process.awaitExit();
   }
 
-  /** Ends the server and deletes its files. After SIGKILL, its shared memory would remain. */
+  /** Stops the server and deletes its files. Avoids SIGKILL, which would leak shared memory. */
   @Override
   public void close() {
     if (process.isAlive()) {

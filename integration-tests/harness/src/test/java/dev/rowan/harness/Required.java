@@ -2,12 +2,12 @@ package dev.rowan.harness;
 
 import org.opentest4j.TestAbortedException;
 
-/** Decides what becomes of a test whose program is missing. */
+/** Fails or skips a test whose program is missing. */
 public final class Required {
   private Required() {}
 
   /**
-   * The exception that ends such a test: it fails under {@code -Pfull}, and is skipped otherwise.
+   * Returns the exception to throw. It fails the test under {@code -Pfull}, and skips it otherwise.
    */
   public static RuntimeException missing(String problem) {
     return Boolean.getBoolean("rowan.full")

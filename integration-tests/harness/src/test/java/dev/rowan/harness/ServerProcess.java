@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A server as a process of its own: started, stopped in each way that the outside world stops one,
- * and started again with the same command. Its output is appended to a file. Not thread-safe.
+ * A server's process. Tests can kill, terminate, suspend and restart it. Its output is appended to
+ * a file. Not thread-safe.
  */
 public final class ServerProcess implements AutoCloseable {
-  /** What etcd and Rowan log when clients may come. */
+  /** The line that etcd and Rowan log when they are ready. */
   private static final String READY = "ready to serve client requests";
 
   /** Far more than a start takes on a busy machine. */
@@ -24,7 +24,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private static final Duration STOP_MAX = Duration.ofSeconds(30);
 
-  /** For a whole run that ends by itself, from the start of its JVM on. */
+  /** Timeout for a process that exits by itself, including the start of its JVM. */
   private static final Duration RUN_MAX = Duration.ofMinutes(5);
 
   private static final Duration POLL = Duration.ofMillis(20);
@@ -52,7 +52,7 @@ public final class ServerProcess implements AutoCloseable {
     this.process = launch();
   }
 
-  /** Starts a command, its output going to the file. Returns at once. */
+  /** Starts a command and appends its output to the log file. Returns at once. */
   public static ServerProcess start(List<String> command, Path log) {
     return start(command, log, READY);
   }
@@ -60,20 +60,20 @@ public final class ServerProcess implements AutoCloseable {
   /**
    * Starts a server other than etcd or Rowan. Returns at once.
    *
-   * @param ready what it logs when it serves
+   * @param ready the text that the server logs when it is ready
    */
   public static ServerProcess start(List<String> command, Path log, String ready) {
     return new ServerProcess(command, log, ready);
   }
 
-  /** Waits until the server's log says that it serves, and fails if it ends before. */
+  /** Waits until the server logs that it is ready. Fails if the process exits first. */
   public ServerProcess awaitReady() {
     long deadline = System.nanoTime() + START_MAX.toNanos();
     try (InputStream output = Files.newInputStream(log)) {
       output.skipNBytes(logStart);
       String unread = "";
       while (true) {
-        // In this order, because the server may log the line and end at once.
+        // Check before reading, because the server may log the line and exit at once.
         boolean alive = process.isAlive();
         unread += new String(output.readAllBytes(), StandardCharsets.ISO_8859_1);
         if (unread.contains(ready)) {
@@ -83,7 +83,7 @@ public final class ServerProcess implements AutoCloseable {
           String problem = alive ? "not ready" : "ended with " + process.exitValue();
           throw new IllegalStateException(problem + ": " + command + "\n" + logTail());
         }
-        // The line may have been written in part.
+        // Keep the tail, because it may hold the start of the line.
         unread = unread.substring(Math.max(0, unread.length() - ready.length()));
         var _ = hasEnded(POLL);
       }
@@ -92,13 +92,13 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Kills it at once (SIGKILL) and waits for its end. */
+  /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     process.destroyForcibly();
     awaitEnd(STOP_MAX);
   }
 
-  /** Kills it and every process that it has started, and waits for their end. */
+  /** Kills the process and its descendants, and waits for them to exit. */
   public void killTree() {
     List<ProcessHandle> children = process.descendants().toList();
     process.destroyForcibly();
@@ -107,36 +107,36 @@ public final class ServerProcess implements AutoCloseable {
     children.forEach(child -> child.onExit().join());
   }
 
-  /** Asks it to end (SIGTERM), waits, and returns its exit status. */
+  /** Sends SIGTERM, waits for the process to exit, and returns its exit status. */
   public int terminate() {
     process.destroy();
     awaitEnd(STOP_MAX);
     return process.exitValue();
   }
 
-  /** Waits until it ends by itself, and returns its exit status. */
+  /** Waits until the process exits by itself, and returns its exit status. */
   public int awaitExit() {
     awaitEnd(RUN_MAX);
     return process.exitValue();
   }
 
-  /** Stops it in its tracks (SIGSTOP), connections staying open. */
+  /** Suspends the process (SIGSTOP). Its connections stay open. */
   public void suspend() {
     signal("STOP");
   }
 
-  /** Lets it go on after {@link #suspend}. */
+  /** Resumes the process after {@link #suspend}. */
   public void resume() {
     signal("CONT");
   }
 
-  /** Sends a signal to it and to its children. A child may end meanwhile. */
+  /** Signals the process and its descendants. A descendant may exit meanwhile. */
   void signalTree(String name) {
     process.descendants().forEach(child -> Exec.run("kill", "-" + name, "" + child.pid()));
     signal(name);
   }
 
-  /** Starts the same command again after an end, and waits until it serves. */
+  /** Restarts the command after the process has exited, and waits until the server is ready. */
   public void startAgain() {
     if (process.isAlive()) {
       throw new IllegalStateException("still running: " + command);
@@ -145,7 +145,7 @@ public final class ServerProcess implements AutoCloseable {
     awaitReady();
   }
 
-  /** The process id. Any thread may ask. */
+  /** The process id. Thread-safe. */
   public long pid() {
     return process.pid();
   }
@@ -155,7 +155,7 @@ public final class ServerProcess implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** All its output since the first start. */
+  /** All output since the first start. */
   public String log() {
     try {
       return Files.exists(log) ? Files.readString(log, StandardCharsets.ISO_8859_1) : "";

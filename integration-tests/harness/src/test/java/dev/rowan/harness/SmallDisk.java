@@ -5,19 +5,19 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file system of some megabytes, of which a file takes a part until it is deleted. */
+/** A file system of a few megabytes. A ballast file fills part of it until {@link #makeRoom}. */
 public record SmallDisk(Path folder) implements AutoCloseable {
   private static final int SQLITE_MEGABYTES = 24;
   private static final int BALLAST_BYTES = 12 << 20;
 
-  /** Mounts one for a SQLite file, half full. */
+  /** Mounts a half-full disk for a SQLite file. */
   public static SmallDisk mount() {
     SmallDisk disk = mount(SQLITE_MEGABYTES);
     disk.fill(BALLAST_BYTES);
     return disk;
   }
 
-  /** Mounts an empty one. Ends the calling test if this user may not mount. */
+  /** Mounts an empty disk. Ends the calling test if this user may not mount. */
   public static SmallDisk mount(int megabytes) {
     try {
       Path folder = Files.createTempDirectory("rowan-small-disk-");
@@ -33,7 +33,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** Takes all of it but so many bytes; others may take these meanwhile. */
+  /** Fills the disk except for this many bytes. Other processes may use those meanwhile. */
   public void leave(long bytes) {
     fill(Math.max(0, usable() - bytes));
   }
@@ -48,7 +48,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** Bytes that are free. */
+  /** The number of free bytes. */
   public long usable() {
     try {
       return Files.getFileStore(folder).getUsableSpace();
@@ -57,7 +57,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** Frees what was taken. */
+  /** Deletes the ballast file. */
   public void makeRoom() {
     try {
       Files.delete(ballast());

@@ -3,14 +3,14 @@ package dev.rowan.it.agent;
 import java.lang.instrument.Instrumentation;
 import java.nio.file.Path;
 
-/** What the JVM of a server under test starts first. */
+/** The agent's entry point in the JVM of a server under test. */
 public final class Agent {
   private Agent() {}
 
   /**
-   * Has all classes that are not the JDK's ask {@link Disturbed} for the time and for the disk.
+   * Redirects clock and disk calls to {@link Disturbed}, in all classes outside the JDK.
    *
-   * @param file of the {@link Dials}
+   * @param file the file of the {@link Dials}
    */
   public static void premain(String file, Instrumentation instrumentation) {
     Disturbed.turnedBy(Dials.open(Path.of(file)));

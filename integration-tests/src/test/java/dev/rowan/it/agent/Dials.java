@@ -10,8 +10,9 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
 /**
- * What the test and the server's JVM share: a mapped file of numbers. The test turns them, the
- * server looks at them each time, and counts what it did of it. Safe for concurrent use.
+ * Fault settings and counters in a memory-mapped file, shared by the test and the server's JVM. The
+ * test writes the settings. The server reads them on each call, and counts the affected calls.
+ * Thread-safe.
  */
 public final class Dials {
   private static final int CLOCK_MILLIS = 0;
@@ -27,7 +28,7 @@ public final class Dials {
     this.numbers = numbers;
   }
 
-  /** Those in a file, which is made if it is missing. */
+  /** Maps a file. Creates the file if it is missing. */
   public static Dials open(Path file) {
     try (FileChannel channel =
         FileChannel.open(
@@ -38,7 +39,7 @@ public final class Dials {
     }
   }
 
-  /** How far the wall clock is from the right time. */
+  /** Sets the offset of the server's wall clock. */
   public void clock(Duration offset) {
     numbers.putLong(CLOCK_MILLIS, offset.toMillis());
   }
@@ -48,10 +49,10 @@ public final class Dials {
   }
 
   /**
-   * How much longer the disk takes.
+   * Sets the delays of the server's disk.
    *
-   * @param force to bring a file there
-   * @param commit to take a transaction, which waits for less
+   * @param force added to each fsync of a file
+   * @param commit added to each JDBC commit
    */
   public void disk(Duration force, Duration commit) {
     numbers.putLong(FORCE_MILLIS, force.toMillis());
@@ -66,7 +67,7 @@ public final class Dials {
     return numbers.getLong(COMMIT_MILLIS);
   }
 
-  /** How often the server was told a wrong time. */
+  /** How often the server has read a skewed clock. */
   public long clocks() {
     return numbers.getLong(CLOCKS);
   }
@@ -75,7 +76,7 @@ public final class Dials {
     numbers.putLong(CLOCKS, clocks() + 1);
   }
 
-  /** How often the server waited for the slow disk. */
+  /** How many of the server's fsyncs were delayed. */
   public long forces() {
     return numbers.getLong(FORCES);
   }

@@ -11,7 +11,9 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import org.jspecify.annotations.Nullable;
 
-/** The clock and the disk as a server under test sees them. Called by its redirected classes. */
+/**
+ * The skewed clock and the slow disk of a server under test. Redirected classes call these methods.
+ */
 public final class Disturbed {
   /** Set before any other class of the server is loaded. */
   private static volatile @Nullable Dials dials;
@@ -30,12 +32,12 @@ public final class Disturbed {
     return now;
   }
 
-  /** In the place of {@link System#currentTimeMillis}. */
+  /** Replaces {@link System#currentTimeMillis}. */
   public static long currentTimeMillis() {
     return System.currentTimeMillis() + offsetMillis();
   }
 
-  /** In the place of {@link Instant#now()}. */
+  /** Replaces {@link Instant#now()}. */
   public static Instant now() {
     return Instant.now().plusMillis(offsetMillis());
   }
@@ -48,12 +50,12 @@ public final class Disturbed {
     return offset;
   }
 
-  /** In the place of {@link Clock#systemUTC}. */
+  /** Replaces {@link Clock#systemUTC}. */
   public static Clock clock() {
     return new Wrong(ZoneOffset.UTC);
   }
 
-  /** In the place of {@link Clock#systemDefaultZone}. */
+  /** Replaces {@link Clock#systemDefaultZone}. */
   public static Clock localClock() {
     return new Wrong(ZoneId.systemDefault());
   }
@@ -81,7 +83,7 @@ public final class Disturbed {
     }
   }
 
-  /** In the place of {@link FileChannel#force}: what is written isn't durable before it is over. */
+  /** Replaces {@link FileChannel#force}. The data becomes durable only after the delay. */
   public static void force(FileChannel channel, boolean metadata) throws IOException {
     long millis = dials().forceMillis();
     if (millis > 0) {
@@ -96,7 +98,7 @@ public final class Disturbed {
     channel.force(metadata);
   }
 
-  /** In the place of {@link Connection#commit}. */
+  /** Replaces {@link Connection#commit}. */
   public static void commit(Connection connection) throws SQLException {
     long millis = dials().commitMillis();
     if (millis > 0) {

@@ -31,9 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has calls for the time and for the disk go to {@link Disturbed}, in each class that is loaded and
- * not the JDK's; also where a method is only referred to. What the JDK asks of itself, and what
- * SQLite does in native code, stays as it is.
+ * Redirects clock and disk calls to {@link Disturbed}, including method references. Rewrites each
+ * class outside the JDK as it is loaded. Calls inside the JDK and in SQLite's native code are not
+ * affected.
  */
 final class Redirection implements ClassFileTransformer {
   private static final ClassDesc DISTURBED = desc(Disturbed.class);
@@ -41,7 +41,7 @@ final class Redirection implements ClassFileTransformer {
   private static final MethodTypeDesc MILLIS = MethodTypeDesc.of(CD_long);
   private static final MethodTypeDesc NOTHING = MethodTypeDesc.of(CD_void);
 
-  /** What is called, with its descriptor, and what is called instead. */
+  /** A method to redirect, with its descriptor. */
   private record Call(String owner, String name, MethodTypeDesc type) {
     static Call of(Class<?> owner, String name, MethodTypeDesc type) {
       return new Call(owner.getName().replace('.', '/'), name, type);

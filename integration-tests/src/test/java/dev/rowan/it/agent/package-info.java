@@ -1,6 +1,4 @@
-/**
- * A Java agent for servers under test: their clock is set, and their disk made slow, from outside.
- */
+/** A Java agent that lets a test skew a server's clock and slow down its disk. */
 @NullMarked
 package dev.rowan.it.agent;
 

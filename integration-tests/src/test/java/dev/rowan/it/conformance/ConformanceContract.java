@@ -35,15 +35,15 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Every fixed case, on the server that a subclass starts: it must answer as etcd did, which {@link
- * Recording} has.
+ * Runs every fixed case against the server that a subclass starts. The responses must equal etcd's,
+ * which {@link Recording} holds.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ConformanceContract {
   /** Short, so that a case can wait for periodic progress. */
   private static final String PROGRESS_INTERVAL = "--watch-progress-notify-interval=300ms";
 
-  /** The cheapest: a case logs in several times. */
+  /** The lowest cost, because a case logs in several times. */
   private static final String BCRYPT_COST = "--bcrypt-cost=4";
 
   private static final List<List<Case>> SHARED =
@@ -70,18 +70,21 @@ public abstract class ConformanceContract {
   private static final List<List<Case>> FRESH =
       List.of(FreshCases.cases(), HashCases.cases(), MaintenanceCases.freshCases());
 
-  /** So far is a store that several cases share, so that no number in a request is a revision. */
+  /**
+   * A shared store first advances to this revision, so that no other number in a request looks like
+   * a revision.
+   */
   private static final int FIRST_REVISION = Renderer.RELATIVE_MIN;
 
-  /** The flag of stores that are soon full. */
+  /** Sets a quota that a case reaches quickly. */
   protected static final String SMALL_QUOTA = "--quota-backend-bytes=" + QuotaCases.QUOTA;
 
   private @Nullable TestedStore shared;
 
-  /** Starts the server under test, empty. */
+  /** Starts the server under test with an empty store. */
   protected abstract Server startSubject(String... flags);
 
-  /** What is wrong with a case's answers; empty if nothing is. */
+  /** Returns how a case's responses differ from the expected ones; empty if they match. */
   protected Optional<String> judge(Case one, Transcript answers) {
     return Recording.difference(one.name(), answers);
   }
@@ -99,12 +102,12 @@ public abstract class ConformanceContract {
         .toList();
   }
 
-  /** Those of them that hold for a cluster of any size. */
+  /** The shared cases that hold for a cluster of any size. */
   protected static List<List<Case>> ofAnyCluster() {
     return Stream.concat(SHARED.stream(), USERS.stream()).toList();
   }
 
-  /** Whether the cases run too that have a store each. */
+  /** Whether to also run the cases that need a fresh store each. */
   protected boolean withFreshStores() {
     return true;
   }
@@ -146,7 +149,9 @@ public abstract class ConformanceContract {
     }
   }
 
-  /** A server that can't be cleared after a case is replaced, so that the next case starts well. */
+  /**
+   * Replaces the server if it can't be cleared after the case, so that later cases are unaffected.
+   */
   private void runShared(Case one) {
     TestedStore store = shared == null ? start() : shared;
     shared = store;

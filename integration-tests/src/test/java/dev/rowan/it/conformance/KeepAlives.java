@@ -4,7 +4,7 @@ import dev.rowan.it.LeaseSession;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 
-/** A LeaseKeepAlive stream of one side, written down. Not thread-safe. */
+/** A LeaseKeepAlive stream that records its responses in a side's transcript. Not thread-safe. */
 public final class KeepAlives implements AutoCloseable {
   private final LeaseSession session;
   private final Side side;
@@ -14,7 +14,7 @@ public final class KeepAlives implements AutoCloseable {
     this.side = side;
   }
 
-  /** Asks to renew a lease, and waits for the answer. */
+  /** Renews a lease, and waits for the response. */
   public void renew(long leaseId) {
     session.renew(leaseId);
     next("keepalive");

@@ -4,11 +4,11 @@ import dev.rowan.it.Server;
 import java.util.function.Supplier;
 
 /**
- * An etcd and the server under test, which start empty and are brought to the same revision again
- * after each history. Not thread-safe.
+ * An etcd and the server under test. Both start empty, and are aligned to the same revision after
+ * each sequence of requests. Not thread-safe.
  */
 public final class Pair implements AutoCloseable {
-  /** A history that moves one side further ahead than this has broken the pair. */
+  /** The largest difference in revisions that {@link #align} makes up. A larger one is an error. */
   private static final int ALIGN_PUTS_MAX = 5000;
 
   private static final String ETCDS_DEFECT = "range failed to find revision pair";
@@ -21,7 +21,7 @@ public final class Pair implements AutoCloseable {
     this.subject = subject;
   }
 
-  /** Starts both. */
+  /** Starts both servers. */
   public static Pair start(Supplier<Server> etcd, Supplier<Server> subject) {
     Server left = etcd.get();
     try {
@@ -32,7 +32,7 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  /** Both sides at the same revision, without keys and leases. */
+  /** Brings both sides to the same revision, without keys or leases. */
   public void align() {
     etcd.clearKeys();
     subject.clearKeys();
@@ -47,19 +47,19 @@ public final class Pair implements AutoCloseable {
   }
 
   /**
-   * Whether etcd has ended itself over a defect of its own: it may read a row that a compaction, of
-   * which it was told before, deletes at that moment.
+   * Whether etcd crashed on a bug of its own: a range may read a row just as an earlier compaction
+   * deletes it.
    */
   public boolean etcdFailed() {
     return etcd.server().process().log().contains(ETCDS_DEFECT);
   }
 
-  /** A side for steps in lockstep; the caller closes it. */
+  /** Opens a side for requests in lockstep. The caller closes it. */
   public Side etcd() {
     return etcd.side();
   }
 
-  /** A side for steps in lockstep; the caller closes it. */
+  /** Opens a side for requests in lockstep. The caller closes it. */
   public Side subject() {
     return subject.side();
   }

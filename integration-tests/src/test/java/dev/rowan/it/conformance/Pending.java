@@ -6,11 +6,11 @@ import dev.rowan.it.StreamSession.Received;
 import java.time.Duration;
 
 /**
- * A call with one request that is under way: it waits, or has many answers. What it is answered is
- * written down when it is asked for. Not thread-safe.
+ * A running call with one request. The call may block, or stream many responses. A response is
+ * recorded only when the script takes it. Not thread-safe.
  */
 public final class Pending<Q extends Message, R extends Message> {
-  /** How long a call must stay unanswered to count as waiting. */
+  /** A call without a response for this long counts as blocked. */
   private static final Duration WAITS = Duration.ofMillis(150);
 
   private final StreamSession<Q, R> session;
@@ -25,17 +25,17 @@ public final class Pending<Q extends Message, R extends Message> {
     session.halfClose();
   }
 
-  /** Waits for the next answer, or the end, and writes it down. */
+  /** Waits for the next response or the end of the stream, and records it. */
   public void next() {
     side.note(request, text(session.next()));
   }
 
-  /** Writes down whether the call waits, which is nothing's having come for a moment. */
+  /** Records "waits" if nothing arrives for a moment. Otherwise records the response. */
   public void waits() {
     side.note(request, session.poll(WAITS).map(this::text).orElse("waits"));
   }
 
-  /** Gives the call up. */
+  /** Cancels the call. */
   public void cancel() {
     session.cancel();
   }

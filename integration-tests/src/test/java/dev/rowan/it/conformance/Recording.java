@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What etcd answered to each case, in one file a case: every other server is to answer the same.
- * The tests against a real etcd check the files. With {@code -Drowan.transcripts.renew=true} they
- * update them, for a changed case or a new version of etcd.
+ * etcd's recorded responses, in one file per case. Every other server must respond the same. The
+ * tests against a real etcd check the files. After changing a case or etcd's version, run them with
+ * {@code -Drowan.transcripts.renew=true} to update the files.
  */
 public final class Recording {
   private static final Path FOLDER = Path.of("src", "test", "resources", "transcripts");
@@ -20,8 +20,8 @@ public final class Recording {
   private Recording() {}
 
   /**
-   * How a server's answers to a case differ from etcd's; empty if they don't. If they do, all of
-   * them are written to a file too: the transcripts have only the beginning of long ones.
+   * Returns how a server's responses to a case differ from etcd's; empty if they match. On a
+   * mismatch, also writes the full responses to a file, because transcripts truncate long ones.
    */
   public static Optional<String> difference(String name, Transcript answers) {
     try {
@@ -33,11 +33,15 @@ public final class Recording {
       }
       return difference;
     } catch (IOException e) {
-      throw new UncheckedIOException("no transcript of the case; a test of etcd writes it", e);
+      throw new UncheckedIOException(
+          "the case has no transcript; run the etcd tests with -Drowan.transcripts.renew=true", e);
     }
   }
 
-  /** The same for what a real etcd answered now, which is written down if that is asked for. */
+  /**
+   * Like {@link #difference}, for a real etcd's responses. First updates the file if renewal is
+   * enabled.
+   */
   public static Optional<String> differenceOfEtcd(String name, Transcript answers) {
     if (answers.failed()) {
       return Optional.of(answers.tail());

@@ -19,27 +19,35 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
- * Turns answers into text. Masks what no two servers share, and only that: the ids of cluster and
- * member, the term, tokens (whether each is there still shows), the ids of leases that the server
- * chose (#1, #2 … as they appear), and how many seconds a lease has left. Revisions count from the
- * store's at the start of the case, r: r+1 is the first change. Not thread-safe.
+ * Renders responses as text. Not thread-safe. Masks only the values that differ between any two
+ * servers:
+ *
+ * <ul>
+ *   <li>the cluster id, the member id, the term and tokens (the text still shows whether each is
+ *       set);
+ *   <li>lease ids that the server chose (#1, #2 … in order of appearance);
+ *   <li>the remaining TTL of a lease.
+ * </ul>
+ *
+ * <p>Revisions are relative to r, the store's revision at the start of the case. The first change
+ * is r+1.
  */
 final class Renderer {
   /**
-   * Before this revision, revisions are written as they are: in a store this young, they could not
-   * be told from other numbers in a request.
+   * Below this revision, revisions are rendered as plain numbers. Such small revisions can't be
+   * distinguished from other numbers in a request.
    */
   static final int RELATIVE_MIN = 1000;
 
-  /** How far from its start a case's revisions are at most, before and after. */
+  /** The maximum distance of a case's revisions from its start revision, in each direction. */
   private static final int BEFORE_MAX = 100;
 
   private static final int AFTER_MAX = 100_000;
   private static final int BYTES_IN_FULL_MAX = 64;
 
   /**
-   * A lease's time left that is this near its granted time is that of a fresh lease. It is 0 in the
-   * last second.
+   * A lease counts as fresh if its remaining TTL is this close to the granted one. The remaining
+   * TTL is 0 in the last second.
    */
   private static final int FRESH_LEASE_SECONDS = 20;
 
@@ -96,17 +104,17 @@ final class Renderer {
   private final long authRevision;
 
   /**
-   * Makes one.
+   * Creates a renderer for one case.
    *
-   * @param revision the store's at the start of the case
-   * @param authRevision that of users and roles
+   * @param revision the store's revision at the start of the case
+   * @param authRevision the revision of users and roles at the start of the case
    */
   Renderer(long revision, long authRevision) {
     this.revision = revision;
     this.authRevision = authRevision;
   }
 
-  /** From now on this id, which the server chose, shows as a number in order of appearance. */
+  /** Renders this server-chosen id as its number in order of appearance from now on. */
   void maskLease(long leaseId) {
     chosenLeases.putIfAbsent(leaseId, "#" + (chosenLeases.size() + 1));
   }
@@ -133,7 +141,7 @@ final class Renderer {
     return text.append('"').toString();
   }
 
-  /** What the contract leaves open, brought into one form. */
+  /** Normalizes the details that the contract leaves unspecified. */
   private Message normalized(Message message) {
     if (message instanceof LeaseTimeToLiveResponse ttl) {
       List<ByteString> keys =
@@ -156,7 +164,8 @@ final class Renderer {
       return list.toBuilder().clearLeases().addAllLeases(sorted).build();
     }
     if (message instanceof StatusResponse) {
-      throw new IllegalArgumentException("a status has a shape, not a text");
+      throw new IllegalArgumentException(
+          "a StatusResponse can't be compared as text; check its fields");
     }
     return message;
   }

@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Short forms of etcd's requests. Each char of a string is one byte. */
 public final class Requests {
-  /** As a range's end: every key from the first one on. */
+  /** The range end that selects every key from the start key on. */
   public static final String OPEN = "\0";
 
   private Requests() {}
@@ -59,7 +59,7 @@ public final class Requests {
     return TxnRequest.newBuilder();
   }
 
-  /** A transaction that does these. */
+  /** A transaction with these operations in its success branch. */
   public static TxnRequest.Builder then(RequestOp... ops) {
     TxnRequest.Builder txn = txn();
     for (RequestOp op : ops) {
@@ -93,12 +93,12 @@ public final class Requests {
     return Compare.newBuilder().setResult(result).setTarget(target).setKey(bytes(key));
   }
 
-  /** That a key exists. */
+  /** A comparison that holds if the key exists. */
   public static Compare exists(String key) {
     return compare(CompareResult.GREATER, CompareTarget.VERSION, key).setVersion(0).build();
   }
 
-  /** That a key does not exist. */
+  /** A comparison that holds if the key does not exist. */
   public static Compare missing(String key) {
     return compare(CompareResult.EQUAL, CompareTarget.VERSION, key).setVersion(0).build();
   }

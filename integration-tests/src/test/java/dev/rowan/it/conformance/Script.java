@@ -1,8 +1,8 @@
 package dev.rowan.it.conformance;
 
-/** What a case does to one side. */
+/** The requests that a case sends to one side. */
 @FunctionalInterface
 public interface Script {
-  /** Sends the case's requests, each of which is written down with its answer. */
+  /** Sends the requests. The side records each one with its response. */
   void run(Side side) throws Exception;
 }

@@ -63,7 +63,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.MetadataUtils;
 
-/** The calls of one user, or of nobody, of a side; written down with whose they are. */
+/** Makes calls on a side as one user, or anonymously. The transcript names the caller of each. */
 public final class Session {
   private final Side side;
   private final String who;
@@ -75,12 +75,12 @@ public final class Session {
     this.channel = channel;
   }
 
-  /** Calls without credentials. */
+  /** Returns a session without credentials. */
   public static Session nobody(Side side) {
     return new Session(side, "nobody", side.client().channel());
   }
 
-  /** Calls with a piece of metadata. */
+  /** Returns a session that adds a metadata header to each call. */
   public Session with(String whose, String header, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(header, Metadata.ASCII_STRING_MARSHALLER), value);
@@ -90,7 +90,7 @@ public final class Session {
         ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)));
   }
 
-  /** Logs in, which is written down without the token. */
+  /** Logs in and returns the token. The transcript omits the token. */
   public String token(String name, String password) {
     return call(
             AuthGrpc.getAuthenticateMethod(),
@@ -99,7 +99,7 @@ public final class Session {
         .getToken();
   }
 
-  /** Logs in, and gives the calls with the token; the password is the name. */
+  /** Logs in with the name as the password, and returns a session that sends the token. */
   public Session login(String name) {
     return nobody(side).with(name, "token", token(name, name));
   }
@@ -123,7 +123,7 @@ public final class Session {
     return side.keepAlives(channel);
   }
 
-  /** Ranges as a stream. */
+  /** Reads a range as a stream. */
   public void rangeStream(RangeRequest.Builder request) {
     side.note("stream of", who);
     side.rangeStream(channel, request);

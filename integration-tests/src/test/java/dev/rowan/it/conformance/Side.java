@@ -35,8 +35,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One server under comparison during one case: sends requests and writes down each with its answer.
- * A call that fails is written down too, and returns the empty answer. Not thread-safe.
+ * One of the compared servers during one case. Sends requests, and records each with its response.
+ * A failed call records its error and returns an empty response. Not thread-safe.
  */
 public final class Side implements AutoCloseable {
   private final String name;
@@ -47,10 +47,10 @@ public final class Side implements AutoCloseable {
   private final List<Runnable> closers = new ArrayList<>();
 
   /**
-   * A side at the start of a case.
+   * Creates a side at the start of a case.
    *
    * @param base the store's revision now
-   * @param renderer of this side's own
+   * @param renderer used by this side only
    */
   Side(String name, Client client, long base, Renderer renderer) {
     this.renderer = renderer;
@@ -59,17 +59,17 @@ public final class Side implements AutoCloseable {
     this.base = base;
   }
 
-  /** The store's revision this many after the start of the case. */
+  /** Returns the store's revision at the start of the case, plus an offset. */
   public long rev(long after) {
     return base + after;
   }
 
-  /** Ranges. */
+  /** Reads a range. */
   public RangeResponse range(RangeRequest.Builder request) {
     return call(KVGrpc.getRangeMethod(), request.build(), RangeResponse.getDefaultInstance());
   }
 
-  /** Puts. */
+  /** Puts a key. */
   public PutResponse put(PutRequest.Builder request) {
     return call(KVGrpc.getPutMethod(), request.build(), PutResponse.getDefaultInstance());
   }
@@ -81,7 +81,7 @@ public final class Side implements AutoCloseable {
     }
   }
 
-  /** Deletes. */
+  /** Deletes a range. */
   public DeleteRangeResponse delete(DeleteRangeRequest.Builder request) {
     return call(
         KVGrpc.getDeleteRangeMethod(), request.build(), DeleteRangeResponse.getDefaultInstance());
@@ -92,7 +92,7 @@ public final class Side implements AutoCloseable {
     return call(KVGrpc.getTxnMethod(), request.build(), TxnResponse.getDefaultInstance());
   }
 
-  /** Compacts, and waits until it is done. */
+  /** Compacts, and waits until the compaction is complete. */
   public CompactionResponse compact(long revision) {
     return compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
   }
@@ -103,7 +103,7 @@ public final class Side implements AutoCloseable {
         KVGrpc.getCompactMethod(), request.build(), CompactionResponse.getDefaultInstance());
   }
 
-  /** Grants a lease; with id 0 the server chooses one, which then shows masked. */
+  /** Grants a lease. With id 0, the server chooses the id and the transcript masks it. */
   public LeaseGrantResponse grant(long ttlSeconds, long leaseId) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(leaseId).build();
@@ -128,7 +128,7 @@ public final class Side implements AutoCloseable {
         LeaseRevokeResponse.getDefaultInstance());
   }
 
-  /** Asks for a lease's time left and its keys. */
+  /** Queries a lease's remaining TTL and its keys. */
   public LeaseTimeToLiveResponse timeToLive(long leaseId, boolean keys) {
     return call(
         LeaseGrpc.getLeaseTimeToLiveMethod(),
@@ -144,12 +144,12 @@ public final class Side implements AutoCloseable {
         LeaseLeasesResponse.getDefaultInstance());
   }
 
-  /** Ranges as a stream, and writes down each message. */
+  /** Reads a range as a stream, and records each message. */
   public void rangeStream(RangeRequest.Builder request) {
     rangeStream(client.channel(), request);
   }
 
-  /** Ranges as a stream over a channel of one's own. */
+  /** Reads a range as a stream on the given channel. */
   public void rangeStream(Channel channel, RangeRequest.Builder request) {
     List<String> answers = new ArrayList<>();
     try {
@@ -164,38 +164,38 @@ public final class Side implements AutoCloseable {
     note("stream " + renderer.text(request.build()), String.join("\n", answers));
   }
 
-  /** Lists the leases in the order that the server gives. */
+  /** Records the leases in the server's order. */
   public void leasesInOrder() {
     LeaseLeasesResponse list =
         unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     note("order of leases", list.getLeasesList().stream().map(this::text).toList().toString());
   }
 
-  /** Opens a Watch stream, closed at the case's end at the latest. */
+  /** Opens a Watch stream. The end of the case closes it. */
   public Watches watches() {
     return watches(client.channel());
   }
 
-  /** Opens a Watch stream over a channel of one's own. */
+  /** Opens a Watch stream on the given channel. */
   public Watches watches(Channel channel) {
     Watches opened = new Watches(Client.watch(channel), this);
     closers.add(opened::close);
     return opened;
   }
 
-  /** Opens a LeaseKeepAlive stream, closed at the case's end at the latest. */
+  /** Opens a LeaseKeepAlive stream. The end of the case closes it. */
   public KeepAlives keepAlives() {
     return keepAlives(client.channel());
   }
 
-  /** Opens a LeaseKeepAlive stream over a channel of one's own. */
+  /** Opens a LeaseKeepAlive stream on the given channel. */
   public KeepAlives keepAlives(Channel channel) {
     KeepAlives opened = new KeepAlives(Client.keepAlive(channel), this);
     closers.add(opened::close);
     return opened;
   }
 
-  /** Makes a call that need not be answered soon, given up at the case's end at the latest. */
+  /** Starts a call that may block. The end of the case cancels it. */
   public <Q extends Message, R extends Message> Pending<Q, R> begin(
       MethodDescriptor<Q, R> method, Q request) {
     Pending<Q, R> begun =
@@ -204,18 +204,18 @@ public final class Side implements AutoCloseable {
     return begun;
   }
 
-  /** The connection, for what has no short form here. */
+  /** The client, for calls that have no method here. */
   public Client client() {
     return client;
   }
 
-  /** Makes a call; an error is written down and gives the empty answer. */
+  /** Makes a call and records it. Returns {@code empty} after an error. */
   public <Q extends Message, R extends Message> R call(
       MethodDescriptor<Q, R> method, Q request, R empty) {
     return call(client.channel(), method, request, empty);
   }
 
-  /** Makes a call over a channel of one's own, such as one that adds metadata. */
+  /** Makes a call on the given channel, such as one that adds metadata. */
   public <Q extends Message, R extends Message> R call(
       Channel channel, MethodDescriptor<Q, R> method, Q request, R empty) {
     try {
@@ -228,32 +228,32 @@ public final class Side implements AutoCloseable {
     }
   }
 
-  /** Makes a call that is not written down, and must succeed. */
+  /** Makes a call without recording it. The call must succeed. */
   public <Q, R> R unary(MethodDescriptor<Q, R> method, Q request) {
     return unary(client.channel(), method, request);
   }
 
-  /** Writes down what has a text of its own. */
+  /** Records a step whose text the caller has rendered. */
   public void note(String request, String answer) {
     transcript.add(request, answer);
   }
 
-  /** A message as it is compared. */
+  /** Renders a message for comparison. */
   public String text(Message message) {
     return renderer.text(message);
   }
 
-  /** An error as it is compared. */
+  /** Renders an error for comparison. */
   public String text(Status status) {
     return renderer.text(status);
   }
 
-  /** The server, for who reads a finding. */
+  /** The server's name, for failure messages. */
   public String name() {
     return name;
   }
 
-  /** What was asked and answered so far. */
+  /** The requests and responses so far. */
   public Transcript transcript() {
     return transcript;
   }

@@ -38,7 +38,7 @@ final class TestedStore implements AutoCloseable {
     return server;
   }
 
-  /** Runs a case, and returns what was asked and answered. */
+  /** Runs a case, and returns its transcript. */
   Transcript run(Case one) {
     try (Side side = side()) {
       try {
@@ -50,7 +50,7 @@ final class TestedStore implements AutoCloseable {
     }
   }
 
-  /** A side for steps of the caller's, who closes it. */
+  /** Opens a side. The caller closes it. */
   Side side() {
     long authRevision =
         AuthGrpc.newBlockingStub(client.channel())
@@ -63,17 +63,17 @@ final class TestedStore implements AutoCloseable {
     return client.kv().range(Requests.get("\0").build()).getHeader().getRevision();
   }
 
-  /** Puts until the store is at this revision at least. */
+  /** Puts a key until the store has reached this revision. */
   void advance(long revision) {
     for (long at = revision(); at < revision; at++) {
       client.kv().put(Requests.put("advance", "").build());
     }
   }
 
-  /** Leaves no keys, leases, users and roles, and compacts everything. */
+  /** Deletes all keys, leases, users and roles, and compacts everything. */
   void clear() {
     clearUsers();
-    // So that the deletion makes a revision in any case.
+    // Ensures that the deletion creates a revision.
     client.kv().put(Requests.put("advance", "").build());
     clearKeys();
     CompactionRequest compact =
@@ -104,7 +104,7 @@ final class TestedStore implements AutoCloseable {
     }
   }
 
-  /** By root, whose password is the name in every case. */
+  /** Logs in as root. Every case uses the name as root's password. */
   private static void disableAuth(AuthGrpc.AuthBlockingStub auth) {
     String token =
         auth.authenticate(AuthenticateRequest.newBuilder().setName(ROOT).setPassword(ROOT).build())

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * What was sent to a server and what came back, in order. As text, each request is followed by its
- * answer, which is indented. Not thread-safe.
+ * The requests to a server and its responses, in order. In the text form, an indented response
+ * follows each request. Not thread-safe.
  */
 public final class Transcript {
   private static final String FAILED = "the script failed";
@@ -20,7 +20,7 @@ public final class Transcript {
 
   private final List<Step> steps = new ArrayList<>();
 
-  /** A request and its answer. */
+  /** A request and its response. */
   record Step(String request, String answer) {
     @Override
     public String toString() {
@@ -28,7 +28,7 @@ public final class Transcript {
     }
   }
 
-  /** Reads what {@link #toString} wrote. */
+  /** Parses the output of {@link #toString}. */
   static Transcript parse(String text) {
     Transcript transcript = new Transcript();
     String request = "";
@@ -48,7 +48,7 @@ public final class Transcript {
     return transcript;
   }
 
-  /** The same with a checksum for the rest of each long answer. */
+  /** Returns a copy in which each long response is truncated and ends with a checksum. */
   Transcript shortened() {
     Transcript copy = new Transcript();
     for (Step step : steps) {
@@ -65,28 +65,28 @@ public final class Transcript {
         .formatted(answer.substring(0, BEGINNING), answer.length(), sum.getValue());
   }
 
-  /** Writes a step down. */
+  /** Records a step. */
   public void add(String request, String answer) {
     String oneLine = request.replace("\r", "\\r").replace("\n", "\\n");
     steps.add(new Step(oneLine, answer.replace("\r", "\\r")));
   }
 
-  /** Ends it, because the script could not go on. */
+  /** Records the script's failure as the last step. */
   void fail(Exception why) {
     add(FAILED, why.toString());
   }
 
-  /** Whether the script could not go on. */
+  /** Whether the script failed. */
   boolean failed() {
     return !steps.isEmpty() && steps.getLast().request().equals(FAILED);
   }
 
-  /** Forgets the last step, for a caller who writes it down in another form. */
+  /** Removes the last step, so that the caller can record it in another form. */
   public void removeLast() {
     steps.removeLast();
   }
 
-  /** How many steps there are. */
+  /** The number of steps. */
   public int size() {
     return steps.size();
   }
@@ -96,8 +96,8 @@ public final class Transcript {
   }
 
   /**
-   * The first step in which a server differs from what is right, readably and with the steps before
-   * it; empty if none does.
+   * Describes the first step in which {@code actual} differs from this transcript, with the steps
+   * before it. Returns empty if all steps match.
    */
   public Optional<String> difference(String name, Transcript actual) {
     for (int i = 0; i < Math.max(size(), actual.size()); i++) {
@@ -111,7 +111,7 @@ public final class Transcript {
     return Optional.empty();
   }
 
-  /** The last steps, readably. */
+  /** The last steps, for failure messages. */
   public String tail() {
     return before(size());
   }

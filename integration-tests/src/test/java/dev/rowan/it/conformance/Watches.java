@@ -16,12 +16,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A Watch stream of one side, written down. Where the contract determines each response, responses
- * are written as they come ({@link #next}); where it leaves batches open (catching up), the events
- * are, with a mark where a revision was torn ({@link #events}, {@link #settle}). Not thread-safe.
+ * A Watch stream that records its responses in a side's transcript. Not thread-safe.
+ *
+ * <p>Where the contract determines each response, {@link #next} records whole responses. While a
+ * watcher catches up, the server may batch events freely. {@link #events} and {@link #settle}
+ * therefore keep only the events, and mark a revision that was split across responses.
  */
 public final class Watches implements AutoCloseable {
-  /** How long an answer to a progress request is waited for before it counts as dropped. */
+  /** A progress request without a response for this long counts as dropped. */
   private static final Duration PROGRESS_MAX = Duration.ofMillis(100);
 
   private static final Duration SETTLE_MAX = Duration.ofSeconds(30);
@@ -44,7 +46,7 @@ public final class Watches implements AutoCloseable {
     return session;
   }
 
-  /** Asks for a watcher, and writes down the next response, which should say that it is created. */
+  /** Creates a watcher and records the next response, which should confirm the creation. */
   public WatchResponse create(WatchCreateRequest.Builder request) {
     startRevisionMax = Math.max(startRevisionMax, request.getStartRevision());
     session.create(request);
@@ -55,36 +57,36 @@ public final class Watches implements AutoCloseable {
     return created;
   }
 
-  /** Asks to end a watcher, and writes down the next response. */
+  /** Cancels a watcher and records the next response. */
   public WatchResponse cancel(long watchId) {
     session.cancelWatch(watchId);
     return next("cancel " + watchId);
   }
 
-  /** Asks for progress, and writes down the next response; not after {@link #settle}. */
+  /** Requests progress and records the next response. Don't call it after {@link #settle}. */
   public WatchResponse progress() {
     session.progress();
     return next("progress");
   }
 
-  /** Waits for the next response and writes it down exactly. */
+  /** Waits for the next response and records it exactly. */
   public WatchResponse next() {
     return next("next");
   }
 
-  /** Waits for the next response, which is not written down. */
+  /** Waits for the next response without recording it. */
   public WatchResponse take() {
     return takeResponse();
   }
 
-  /** Writes down how the stream ends, which must be next. */
+  /** Records the end of the stream, which must come next. */
   public void end() {
     next("end");
   }
 
   /**
-   * Waits until this many events came in any number of responses, and writes down those of each
-   * watcher; watchers have no order among each other.
+   * Waits for this many events in any number of responses. Records them by watcher, because the
+   * order between watchers is unspecified.
    */
   public void events(int count) {
     Map<Long, List<String>> events = new TreeMap<>();
@@ -102,11 +104,11 @@ public final class Watches implements AutoCloseable {
   }
 
   /**
-   * Waits until the stream has delivered all that is up to the store's revision, by asking for
-   * progress, and keeps it for {@link #report}. Returns at once if a watcher waits for a later
-   * revision: it has nothing to deliver, and no progress.
+   * Requests progress until the stream has delivered all events up to a revision. Keeps the events
+   * for {@link #report}. Returns at once if a watcher starts at a later revision, because such a
+   * watcher gets neither events nor progress.
    *
-   * @param revision the store's
+   * @param revision the store's current revision
    */
   public void settle(long revision) {
     Instant deadline = Instant.now().plus(SETTLE_MAX);
@@ -123,7 +125,10 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** Asks for a watcher in a history: its created response is written down, the rest is kept. */
+  /**
+   * Creates a watcher and records its created response. Keeps all other responses for {@link
+   * #report}.
+   */
   public void open(WatchCreateRequest.Builder request) {
     startRevisionMax = Math.max(startRevisionMax, request.getStartRevision());
     session.create(request);
@@ -134,7 +139,7 @@ public final class Watches implements AutoCloseable {
     side.note(side.text(request.build()), side.text(response));
   }
 
-  /** Asks to end the watchers of a history; call {@link #settle} before. */
+  /** Cancels all watchers. Call {@link #settle} first. */
   public void shutAll() {
     live.forEach(session::cancelWatch);
     while (!live.isEmpty()) {
@@ -142,7 +147,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** Writes down what each watcher of a history has received. */
+  /** Records the responses that were kept for each watcher. */
   public void report() {
     history.entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
@@ -157,7 +162,7 @@ public final class Watches implements AutoCloseable {
 
   private WatchResponse next(String request) {
     return switch (session.next()) {
-      // An answer that settle gave up waiting for.
+      // Skips a late response to one of settle's progress requests.
       case Received.Response<WatchResponse>(WatchResponse response)
           when settled && isProgress(response) ->
           next(request);

@@ -1,4 +1,4 @@
-/** Requests to a server, whose answers are compared with etcd's as text. */
+/** Sends requests to a server, and compares its responses with etcd's as text. */
 @NullMarked
 package dev.rowan.it.conformance;
 

@@ -16,12 +16,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays the store's log, part after part, and holds it against what the writers know:
+ * Replays the store's log in parts, and checks it against the outcomes that the writers saw:
  *
  * <ul>
- *   <li>a write that was acknowledged is there, whole, at its revision, and nowhere else;
- *   <li>one of unknown outcome is there whole and once, or not at all; a rejected one is not;
- *   <li>every revision is one of these writes, and its condition held when it happened;
+ *   <li>an acknowledged write appears whole, at its revision, and nowhere else;
+ *   <li>a write of unknown outcome appears whole and once, or not at all;
+ *   <li>a rejected write does not appear;
+ *   <li>every revision is one of these writes, and its condition held at that revision;
  *   <li>each event's previous value, create revision and version follow from the events before.
  * </ul>
  *
@@ -32,15 +33,15 @@ final class Audit {
   private long next;
 
   /**
-   * An audit of an empty store.
+   * Creates an audit of an empty store.
    *
-   * @param next its first revision to come
+   * @param next the revision of the store's first write
    */
   Audit(long next) {
     this.next = next;
   }
 
-  /** Checks the part of the log that follows what was checked, against all writes in that time. */
+  /** Checks the next part of the log against all writes of the same period. */
   void check(List<Transaction> part, List<Write> writes) {
     Map<Long, Write> acknowledged = acknowledged(writes);
     Map<ByteString, Write> unknown = new HashMap<>();
@@ -69,7 +70,7 @@ final class Audit {
           .isEqualTo(write.effects());
       replay(transaction, write.condition());
     }
-    assertThat(acknowledged).as("acknowledged, but lost").isEmpty();
+    assertThat(acknowledged).as("acknowledged writes that the log lacks").isEmpty();
   }
 
   private static Map<Long, Write> acknowledged(List<Write> writes) {
@@ -82,7 +83,10 @@ final class Audit {
     return byRevision;
   }
 
-  /** Finds the write of unknown outcome that a transaction is; each can be found once. */
+  /**
+   * Finds the write of unknown outcome that produced a transaction. Each write matches at most
+   * once.
+   */
   private static Write explain(
       Transaction transaction,
       Map<ByteString, Write> unknown,
@@ -91,12 +95,16 @@ final class Audit {
     List<Effect> effects = transaction.effects();
     Effect last = effects.getLast();
     if (last.isDeletion()) {
-      assertThat(unknownDeletions.remove(last.key())).as("asked for: " + transaction).isTrue();
+      assertThat(unknownDeletions.remove(last.key()))
+          .as("a client requested this deletion: " + transaction)
+          .isTrue();
       return new Write(List.of(last), null, new Write.Acknowledged(transaction.revision()));
     }
-    assertThat(rejected).as("refused, but there: " + transaction).doesNotContain(last.value());
+    assertThat(rejected)
+        .as("the log contains a rejected write: " + transaction)
+        .doesNotContain(last.value());
     Write write = unknown.remove(last.value());
-    assertThat(write).as("written once, and by nobody else: " + transaction).isNotNull();
+    assertThat(write).as("an unmatched write of unknown outcome for " + transaction).isNotNull();
     return Objects.requireNonNull(write);
   }
 
@@ -105,7 +113,7 @@ final class Audit {
     if (condition != null) {
       KeyValue before = state.get(first);
       assertThat(before == null ? 0 : before.getModRevision())
-          .as("what revision " + transaction.revision() + " compared")
+          .as("the mod revision compared at revision " + transaction.revision())
           .isEqualTo(condition);
     }
     for (Event event : transaction.events()) {
@@ -142,7 +150,7 @@ final class Audit {
     return next - 1;
   }
 
-  /** What the store must hold at that revision, in no order. */
+  /** The store's expected contents at that revision, in any order. */
   List<KeyValue> state() {
     return List.copyOf(state.values());
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The audit notices what the crash tests are there for. */
+/** The audit detects each kind of error that the crash tests look for. */
 final class AuditTest {
   private static final Write.Outcome UNKNOWN = new Write.Unknown("UNAVAILABLE", Duration.ZERO);
 

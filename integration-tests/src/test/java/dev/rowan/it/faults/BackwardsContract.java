@@ -20,21 +20,22 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /**
- * A database is put back to an older copy of itself under instances that live: whoever knew more
- * ends, before a client is told of a revision that already was something else.
+ * A database is restored from an older backup while instances run. An instance that knew newer
+ * revisions must exit before a client sees a reused revision.
  */
 abstract class BackwardsContract {
   private static final Duration BACK_MAX = Duration.ofSeconds(30);
 
-  /** More than were lost. */
+  /** More writes than the restore lost. */
   private static final int WRITTEN_ON = 20;
 
-  /** Starts a server that is durable. */
+  /** Starts a durable database server. */
   abstract DatabaseServer startDatabase();
 
   /**
-   * First somebody who knows nothing writes on before the others look, so that the numbers are
-   * higher than ever and tell nothing; then it is him under whom the database goes back.
+   * After the first restore, a new instance writes while the old ones are suspended. The revision
+   * is then higher than ever, so it does not reveal the restore. The second restore happens under
+   * that new instance.
    */
   @Test
   void whoeverKnewMoreEnds() throws Exception {
@@ -92,7 +93,7 @@ abstract class BackwardsContract {
       for (int i = 0; i < WRITTEN_ON; i++) {
         revision = put(client, "other");
       }
-      assertThat(revision).as("handed out twice, by one who cannot know").isGreaterThan(lost);
+      assertThat(revision).as("the new instance has reused the lost revision").isGreaterThan(lost);
       client
           .kv()
           .compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());

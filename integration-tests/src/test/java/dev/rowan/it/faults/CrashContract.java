@@ -4,20 +4,20 @@ import dev.rowan.it.Server;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rowan is killed under load again and again, and started again over the same data. */
+/** Rowan is repeatedly killed under load and restarted on the same data. */
 abstract class CrashContract {
-  /** Fewer over a shared database, which takes no notice of a client that was killed. */
+  /** A shared database needs fewer rounds, because a killed client doesn't affect it. */
   private static final int ROUNDS_OF_A_FILE = 8;
 
   private static final int ROUNDS_OF_A_DATABASE = 5;
 
-  /** Writes that are acknowledged in a round before the kill, at most. */
+  /** The maximum number of acknowledged writes that a round waits for before the kill. */
   private static final int WRITES_MAX = 1_000;
 
-  /** Starts a server over an empty store. */
+  /** Starts a server with an empty store. */
   abstract Server start();
 
-  /** Whether its data is in a database that lives on. */
+  /** Whether the data is in a database that survives the kill. */
   abstract boolean shared();
 
   @Test

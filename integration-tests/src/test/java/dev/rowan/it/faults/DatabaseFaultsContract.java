@@ -23,17 +23,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The database fails under load while Rowan lives: it waits, says so, and goes on by itself. */
+/**
+ * The database fails under load while Rowan keeps running. Rowan must report errors in time, and
+ * recover by itself.
+ */
 abstract class DatabaseFaultsContract {
   private static final int ROUNDS = Integer.getInteger("rowan.crash.database.rounds", 2);
 
-  /** etcd's limit of a request is 7 s; the rest is for a busy machine. */
+  /** etcd's request timeout is 7 s. The rest is slack for a busy machine. */
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
-  /** What of that the machine may take at once. */
+  /** The longest machine stall that the slack covers. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
-  /** Long enough to be renewed once all have found the database again. */
+  /** Long enough for a renewal after all instances have reconnected. */
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
   private static final Duration TTL_AND_MORE = Duration.ofSeconds(11);
@@ -41,7 +44,7 @@ abstract class DatabaseFaultsContract {
   private static final int WRITES_MAX = 500;
   private static final int CUTS = 30;
 
-  /** Starts a server that is durable. */
+  /** Starts a durable database server. */
   abstract DatabaseServer startDatabase();
 
   @Test
@@ -92,8 +95,9 @@ abstract class DatabaseFaultsContract {
   }
 
   /**
-   * Whoever it has no connection for is told in time, and served once there is one again. L-8: a
-   * lease that nobody could renew meanwhile has not ended, though an instance leads that was idle.
+   * A request without a database connection fails in time, and requests succeed again after the
+   * outage. L-8: the outage doesn't expire a lease that no client could renew, even though the
+   * leader was idle.
    */
   @Test
   void databaseThatRejectsConnectionsIsToldOfInTimeAndLosesNothing() {
@@ -138,13 +142,13 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** Whether it could be; fails if it has ended. */
+  /** Returns whether the renewal got a response. Fails if the lease has expired. */
   private static boolean renewed(Client client, long lease) {
     try (LeaseSession session = client.keepAlive()) {
       session.renew(lease);
       if (session.next()
           instanceof Received.Response<LeaseKeepAliveResponse>(LeaseKeepAliveResponse response)) {
-        assertThat(response.getTTL()).as("the lease lives").isPositive();
+        assertThat(response.getTTL()).as("the lease's TTL").isPositive();
         return true;
       }
       return false;
@@ -176,7 +180,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** CFG-4: a stop waits for no database. */
+  /** CFG-4: shutdown does not wait for the database. */
   @Test
   void termEndsItSoonWhileTheDatabaseHangs() {
     try (DatabaseServer database = startDatabase();
@@ -198,7 +202,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** Loads it while the database is away, and until each writer is served again. */
+  /** Writes through a database outage, and until every writer succeeds again. */
   private static List<Write> loadWhileGone(Scene scene, Runnable away, Runnable back) {
     try (Load load = Load.throughFailures(scene.server(), scene.random())) {
       load.awaitAcknowledged(scene.random().nextInt(1, WRITES_MAX));
@@ -219,7 +223,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** With the size as it was last known. */
+  /** Status reports the last known size. */
   private static void assertStatusGoesOn(Scene scene) {
     try (Client client = scene.server().client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());
@@ -229,7 +233,7 @@ abstract class DatabaseFaultsContract {
 
   private static void assertFailuresAreInTime(List<Write> writes, Pulse pulse) {
     if (pulse.longestPause().compareTo(PAUSE_MAX) > 0) {
-      System.out.println("times are not judged: the machine stood still " + pulse.longestPause());
+      System.out.println("timing check skipped: the machine stalled for " + pulse.longestPause());
       return;
     }
     assertThat(writes)

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.rowan.proto.mvccpb.Event;
 
 /**
- * What a write does to one key.
+ * A write's effect on one key.
  *
- * @param value the new value; empty for a deletion, which no put of these tests has
+ * @param value the new value; empty for a deletion, because these tests never put an empty value
  */
 record Effect(ByteString key, ByteString value) {
   static Effect put(String key, String value) {

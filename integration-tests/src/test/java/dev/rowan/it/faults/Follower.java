@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A watcher of all keys that goes on behind its last revision after each restart, as clients do. It
- * fails at once on a revision that is missing, that comes twice, or that comes in two pieces. Not
- * thread-safe.
+ * Watches all keys, and resumes after its last revision when the server restarts, as clients do.
+ * Fails at once if a revision is missing, repeated, or split across responses. Not thread-safe.
  */
 final class Follower implements AutoCloseable {
   private static final Duration CAUGHT_UP_MAX = Duration.ofSeconds(60);
@@ -39,7 +38,7 @@ final class Follower implements AutoCloseable {
     return new Follower(server, revision);
   }
 
-  /** Takes what the broken stream still brought, and opens a new one behind it. */
+  /** Drains the broken stream, and opens a new one at the next revision. */
   void resume(Server server) {
     awaitEnd();
     close();
@@ -47,7 +46,7 @@ final class Follower implements AutoCloseable {
     session = open();
   }
 
-  /** Takes what the stream brings until it ends. */
+  /** Reads responses until the stream ends. */
   void awaitEnd() {
     for (Received<WatchResponse> got = session.next();
         got instanceof Received.Response<WatchResponse>(WatchResponse response);
@@ -56,22 +55,23 @@ final class Follower implements AutoCloseable {
     }
   }
 
-  /** Takes what came until this revision has come. */
+  /** Reads responses until this revision has arrived, and returns all transactions so far. */
   List<Transaction> awaitRevision(long revision) {
     long deadline = System.nanoTime() + CAUGHT_UP_MAX.toNanos();
     while (next <= revision) {
       Duration left = Duration.ofNanos(deadline - System.nanoTime());
       Optional<Received<WatchResponse>> got = session.poll(left);
       switch (got.orElse(null)) {
-        case null -> throw new AssertionError("stuck before " + next + " of " + revision);
+        case null -> throw new AssertionError("timeout at revision " + next + " of " + revision);
         case Received.Response<WatchResponse>(WatchResponse response) -> add(response);
-        case Received.End<WatchResponse> end -> throw new AssertionError("ended: " + end.status());
+        case Received.End<WatchResponse> end ->
+            throw new AssertionError("the stream ended: " + end.status());
       }
     }
     return seen;
   }
 
-  /** All transactions that came so far. */
+  /** All transactions received so far. */
   List<Transaction> seen() {
     return seen;
   }

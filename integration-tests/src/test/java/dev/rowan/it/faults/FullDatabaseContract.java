@@ -20,7 +20,7 @@ abstract class FullDatabaseContract {
   /** Room for some writes. */
   static final long LEFT_BYTES = 64 << 10;
 
-  /** Starts a server that is durable and has its tables in a folder. */
+  /** Starts a durable database server with its tables in this folder. */
   abstract DatabaseServer startWithTablesIn(Path folder);
 
   @Test
@@ -58,7 +58,7 @@ abstract class FullDatabaseContract {
     }
   }
 
-  /** Linearizable ones too. */
+  /** Checks that even linearizable reads still work. */
   private static void assertReadsGoOn(Server server) {
     try (Client client = server.client()) {
       assertThat(client.kv().range(Requests.all().setCountOnly(true).build()).getCount())

@@ -7,7 +7,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** A connection over which HTTP/1.1 is sent in pieces. Not thread-safe. */
+/** A connection that sends HTTP/1.1 requests in pieces. Not thread-safe. */
 record HttpExchange(Socket socket) implements AutoCloseable {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
@@ -26,8 +26,8 @@ record HttpExchange(Socket socket) implements AutoCloseable {
   }
 
   /**
-   * Posts, and returns so many last characters of it instead of sending them. A request before it
-   * comes in the same piece, so that its answer tells that the server has begun with this one.
+   * Sends a POST except for its last {@code kept} characters, and returns those. A GET precedes it
+   * in the same write. The GET's response shows that the server has started to read the POST.
    */
   String beginPost(int kept, String path, String json) throws IOException {
     String request = request(path, json);
@@ -46,14 +46,14 @@ record HttpExchange(Socket socket) implements AutoCloseable {
         + json;
   }
 
-  /** Reads until a text has come, and returns all that has. */
+  /** Reads until the text has arrived, and returns everything read. */
   String readThrough(String text) throws IOException {
     StringBuilder read = new StringBuilder();
     InputStream in = socket.getInputStream();
     while (read.indexOf(text) < 0) {
       int next = in.read();
       if (next < 0) {
-        throw new IOException("it ended after: " + read);
+        throw new IOException("the connection closed after: " + read);
       }
       read.append((char) next);
     }

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Concurrent writers against one server, over a few connections. Used by one thread; the writers
- * are threads of their own.
+ * Concurrent writers that share a few connections to one server. Each writer has its own thread.
+ * Not thread-safe.
  */
 final class Load implements AutoCloseable {
   private static final int WRITERS = 12;
@@ -42,12 +42,12 @@ final class Load implements AutoCloseable {
     this.untilFailure = untilFailure;
   }
 
-  /** Starts writers that each end at the first call of which they do not know the outcome. */
+  /** Starts writers that each stop at their first unknown outcome or refused connection. */
   static Load untilFailure(Server server, SplittableRandom random) {
     return new Load(true).start(server, random);
   }
 
-  /** Starts writers that go on whatever happens, until they are stopped. */
+  /** Starts writers that continue through failures until {@link #stop}. */
   static Load throughFailures(Server server, SplittableRandom random) {
     return new Load(false).start(server, random);
   }
@@ -91,7 +91,9 @@ final class Load implements AutoCloseable {
     return done;
   }
 
-  /** Waits until so many more writes were acknowledged, for as long as there are more. */
+  /**
+   * Waits for this many more acknowledged writes. Times out only if the writers make no progress.
+   */
   void awaitAcknowledged(int more) {
     int seen = sum(acknowledged);
     int enough = seen + more;
@@ -105,22 +107,22 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /** Waits until each writer has had a write acknowledged from now on. */
+  /** Waits until each writer has one more acknowledged write. */
   void awaitEachAcknowledged() {
     awaitEach(acknowledged::get);
   }
 
-  /** Waits until each writer has had a call fail from now on. */
+  /** Waits until each writer has one more write of unknown outcome. */
   void awaitEachFailed() {
     awaitEach(failed::get);
   }
 
-  /** Waits until each writer has had a call rejected for want of space from now on. */
+  /** Waits until each writer has one more write rejected for lack of space. */
   void awaitEachFull() {
     awaitEach(full::get);
   }
 
-  /** Waits until each writer has had a call fail, or rejected for want of space, from now on. */
+  /** Waits until each writer has one more unknown outcome or rejection for lack of space. */
   void awaitEachFailedOrFull() {
     awaitEach(id -> failed.get(id) + full.get(id));
   }
@@ -151,7 +153,7 @@ final class Load implements AutoCloseable {
     return sum;
   }
 
-  /** Lets every writer finish its call, and returns what all of them did. */
+  /** Lets every writer finish its call, and returns all writes. */
   List<Write> stop() {
     stop.countDown();
     List<Write> all = new ArrayList<>();

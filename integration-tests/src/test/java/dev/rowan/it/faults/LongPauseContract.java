@@ -17,15 +17,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Of three instances under load one stands still (SIGSTOP) for longer than anything that it holds
- * may be held, and for longer than it counts as living; then it goes on.
+ * One of three instances is suspended (SIGSTOP) under load, and resumed later. The pause outlasts
+ * the timeouts of its locks and of its liveness.
  */
 abstract class LongPauseContract {
-  /** {@code -Drowan.pause.seconds=60} for longer. */
+  /** Set {@code -Drowan.pause.seconds=60} for a longer pause. */
   private static final Duration PAUSE =
       Duration.ofSeconds(Integer.getInteger("rowan.pause.seconds", 12));
 
-  /** How soon the others are served again, whatever the one that stands still has hold of. */
+  /**
+   * The other instances must serve again within this time, whichever locks the paused one holds.
+   */
   private static final Duration OTHERS_WAIT_MAX = Duration.ofSeconds(5);
 
   private static final Duration RENEW_PERIOD = Duration.ofSeconds(1);
@@ -39,10 +41,10 @@ abstract class LongPauseContract {
   /** An empty database's endpoint. */
   abstract String newDatabase();
 
-  /** Whether an instance that stands still holds what others wait for, in this database. */
+  /** Whether a suspended instance holds a lock in this database that blocks the others. */
   abstract boolean holdsSomething(String endpoint);
 
-  /** It comes back with a lease that ended long ago, as far as it knows. */
+  /** The instance resumes with stale state, in which a renewed lease expired long ago. */
   @Test
   void othersGoOnAndItComesBackAsIfNothingHadBeen() {
     String endpoint = newDatabase();
@@ -76,7 +78,7 @@ abstract class LongPauseContract {
         writes.addAll(load.stop());
       }
       assertThat(others)
-          .as("the others never waited in vain")
+          .as("writes at the running instances")
           .noneMatch(write -> write.outcome() instanceof Write.Unknown);
       renew(keeper);
       writes.addAll(others);
@@ -89,7 +91,7 @@ abstract class LongPauseContract {
     }
   }
 
-  /** Returns when it was stopped. */
+  /** Returns the time of the suspension, in {@link System#nanoTime}. */
   private long pauseWhileItHoldsSomething(Server paused, LeaseSession keeper, String endpoint) {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       renew(keeper);
@@ -100,7 +102,7 @@ abstract class LongPauseContract {
       }
       paused.process().resume();
     }
-    throw new AssertionError("it never held anything in " + ATTEMPTS + " attempts");
+    throw new AssertionError("the paused instance held no lock in " + ATTEMPTS + " attempts");
   }
 
   private void keepAlive(LeaseSession keeper, long stopped) {
@@ -113,13 +115,13 @@ abstract class LongPauseContract {
         });
   }
 
-  /** L-4: a lease that is gone is answered with no time to live. */
+  /** L-4: the renewal of an expired lease returns a TTL of 0. */
   private void renew(LeaseSession keeper) {
     keeper.renew(KEPT);
     if (keeper.next()
         instanceof Received.Response<LeaseKeepAliveResponse>(LeaseKeepAliveResponse response)) {
       assertThat(response.getTTL())
-          .as("%s after the renewal before", since(renewed))
+          .as("the TTL, %s after the previous renewal", since(renewed))
           .isEqualTo(TTL_SECONDS);
       renewed = System.nanoTime();
     } else {

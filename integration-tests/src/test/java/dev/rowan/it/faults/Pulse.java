@@ -5,8 +5,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Notices when the machine stands still: a thread that wants to run every 50 ms measures by how
- * much it was late. Where nothing ran for seconds, no server can be blamed for seconds.
+ * Detects stalls of the whole machine, so that tests don't blame a server for them. A thread wakes
+ * every 50 ms and measures how late it is.
  */
 final class Pulse implements AutoCloseable {
   private static final Duration PERIOD = Duration.ofMillis(50);
@@ -28,7 +28,7 @@ final class Pulse implements AutoCloseable {
     }
   }
 
-  /** The longest time so far in which nothing ran. */
+  /** The longest stall so far. */
   Duration longestPause() {
     return Duration.ofNanos(longestNanos);
   }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One server through several rounds of faults: a watcher that follows it all the time, the log as a
- * new watcher reads it after each round, and the audit of both. Not thread-safe.
+ * Audits one server through several rounds of faults. One watcher follows the server throughout.
+ * After each round, a new watcher reads the log for the {@link Audit}. Not thread-safe.
  */
 final class Scene implements AutoCloseable {
   /** Acknowledged writes of a round that are read back at their revisions. */
@@ -32,7 +32,7 @@ final class Scene implements AutoCloseable {
     this.follower = Follower.from(server, FIRST_REVISION);
   }
 
-  /** Takes over a server whose store is empty, and prints the seed of all that is random. */
+  /** Takes ownership of a server with an empty store, and prints the random seed. */
   static Scene open(Server server) {
     long seed = Long.getLong("rowan.crash.seed", System.nanoTime());
     System.out.println("seed: -Drowan.crash.seed=" + seed);
@@ -52,7 +52,7 @@ final class Scene implements AutoCloseable {
     return audit.revision();
   }
 
-  /** Lets the watcher go on after the server was started again. */
+  /** Resumes the watcher after a restart of the server. */
   void resume() {
     follower.resume(server);
   }
@@ -85,7 +85,7 @@ final class Scene implements AutoCloseable {
     }
   }
 
-  /** Checks that a watcher of the whole history sees what the one that followed it saw. */
+  /** Checks that a new watcher of all revisions receives the same events as the continuous one. */
   void checkWhole() {
     try (Follower whole = Follower.from(server, FIRST_REVISION)) {
       List<Transaction> all = whole.awaitRevision(audit.revision());

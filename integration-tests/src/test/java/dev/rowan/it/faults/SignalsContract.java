@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Rowan is asked to end (SIGTERM) while clients write and watch. */
+/** Rowan receives SIGTERM while clients write and watch. */
 abstract class SignalsContract {
-  /** etcd's grace is 7 s; the rest is for a busy machine. */
+  /** etcd's grace period is 7 s. The rest is slack for a busy machine. */
   static final Duration STOP_MAX = Duration.ofSeconds(9);
 
-  /** For what follows by itself, on a busy machine too. */
+  /** Timeout for an expected event, with slack for a busy machine. */
   static final Duration SOON = Duration.ofSeconds(60);
 
-  /** Starts a server over an empty store. */
+  /** Starts a server with an empty store. */
   abstract Server start();
 
   @Test
@@ -47,7 +47,7 @@ abstract class SignalsContract {
     }
   }
 
-  /** CFG-4, over HTTP: what was begun is answered; streams end; and then it ends. */
+  /** CFG-4 for HTTP: the server completes started requests, closes streams, and then exits. */
   @Test
   void termLetsRequestsOverHttpBeAnswered() throws IOException {
     try (Server server = start();

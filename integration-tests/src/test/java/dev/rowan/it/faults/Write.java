@@ -7,26 +7,29 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request that writes, and what its client knows of it. All puts of a write have the same
- * value, which no other write has.
+ * One write request, and the outcome that its client saw. All puts of a write have the same value,
+ * which no other write has.
  *
  * @param effects in the order of the request
- * @param condition what the first key's mod revision must have been; null if it may be anything
+ * @param condition the required mod revision of the first key; null if there is no condition
  */
 record Write(List<Effect> effects, @Nullable Long condition, Outcome outcome) {
-  /** What the client was told. */
+  /** The outcome that the client saw. */
   sealed interface Outcome {}
 
-  /** It happened, at this revision. */
+  /** The write committed at this revision. */
   record Acknowledged(long revision) implements Outcome {}
 
-  /** It did not happen: a compare failed, there was nothing to delete, or nobody was reached. */
+  /**
+   * The write had no effect: a compare failed, there was nothing to delete, the store was full, or
+   * the connection was refused.
+   */
   record Rejected(String reason) implements Outcome {}
 
-  /** It may have happened. */
+  /** The write may have committed. */
   record Unknown(String status, Duration after) implements Outcome {}
 
-  /** The value of its puts; none if it only deletes. */
+  /** The value of the write's puts; empty if it only deletes. */
   Optional<ByteString> value() {
     return effects.stream().filter(effect -> !effect.isDeletion()).map(Effect::value).findFirst();
   }

@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one random write after the other, and tells what it knows of each. One thread's. */
+/** Makes random writes in sequence, and returns the outcome of each. Not thread-safe. */
 final class Writer {
-  /** Few enough that writers often meet on a key. */
+  /** Few enough that writers often contend for a key. */
   private static final int KEYS = 64;
 
   private static final int KEYS_IN_TXN_MAX = 5;
@@ -38,7 +38,7 @@ final class Writer {
     this.client = client;
   }
 
-  /** Makes the next write, of a kind by chance. */
+  /** Makes a write of a random kind. */
   Write next() {
     String value = name + "-" + made++;
     int kind = random.nextInt(100);
@@ -64,7 +64,7 @@ final class Writer {
         List.of(Effect.put(key, value)), null, () -> done(client.kv().put(request).getHeader()));
   }
 
-  /** What kube-apiserver does: reads a key, and writes it if it has not changed since. */
+  /** Reads a key, then writes it if it has not changed, as kube-apiserver does. */
   private Write update(String key, String value) {
     List<Effect> effects = List.of(Effect.put(key, value));
     long started = System.nanoTime();
@@ -94,7 +94,7 @@ final class Writer {
         keys.stream().map(key -> Effect.put(key, value)).toList(), null, () -> commit(txn));
   }
 
-  /** Deletes a key that exists and writes another, as one. */
+  /** Deletes an existing key and writes another in one transaction. */
   private Write move(String from, String value) {
     String to = "/moved" + from;
     TxnRequest.Builder txn =

@@ -1,6 +1,4 @@
-/**
- * What is acknowledged, and what watchers saw, held against what is left after crashes and faults.
- */
+/** Checks acknowledged writes and watch events against the store after crashes and other faults. */
 @NullMarked
 package dev.rowan.it.faults;
 

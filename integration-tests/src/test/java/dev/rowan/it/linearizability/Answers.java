@@ -9,22 +9,22 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import io.grpc.Status;
 
-/** What all answers of the API have in common. */
+/** Reads the parts that all API responses share. */
 final class Answers {
   private Answers() {}
 
-  /** Whether somebody who is no whole member of a quorum yet has done nothing with a request. */
+  /** Whether a learner rejected the request. Such a request had no effect. */
   static boolean fromLearner(Status status) {
     return status.getCode() == Status.Code.FAILED_PRECONDITION
         && "etcdserver: rpc not supported for learner".equals(status.getDescription());
   }
 
-  /** The revision in an answer's header. */
+  /** The revision in a response's header. */
   static long revision(Message response) {
     return ((ResponseHeader) response.getField(header(response))).getRevision();
   }
 
-  /** The answer without what differs from server to server: its header has a revision only. */
+  /** Removes the header fields that differ between servers. Only the revision remains. */
   static Message plain(Message response) {
     ResponseHeader header = ResponseHeader.newBuilder().setRevision(revision(response)).build();
     return response.toBuilder().setField(header(response), header).build();
@@ -34,7 +34,7 @@ final class Answers {
     return response.getDescriptorForType().findFieldByName("header");
   }
 
-  /** Whether the answer says that something was written; a revoked lease's never does. */
+  /** Whether the response shows that a key was written. A LeaseRevoke response never does. */
   static boolean wrote(Message response) {
     return switch (response) {
       case PutResponse ignored -> true;

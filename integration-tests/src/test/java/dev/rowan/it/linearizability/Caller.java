@@ -24,11 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client that asks one thing after the other, each of an instance by chance, and writes down what
- * it is told. One thread's.
+ * Sends requests in sequence, each to a random instance, and records the outcomes. Not thread-safe.
  */
 final class Caller implements AutoCloseable {
-  /** Shorter than what a server takes to give up (7 s), and longer: both ways of not knowing. */
+  /** One deadline is below the server's timeout (7 s) and one above, so both sides can time out. */
   private static final Duration SHORT = Duration.ofSeconds(2);
 
   private static final Duration LONG = Duration.ofSeconds(9);
@@ -53,14 +52,14 @@ final class Caller implements AutoCloseable {
     this.journal = journal;
   }
 
-  /** Asks until it is told to stop. */
+  /** Sends requests until the latch opens. */
   void run(CountDownLatch stop) {
     while (stop.getCount() > 0) {
       ask(random.nextInt(instances.size()), maker.next(journal.revision()));
     }
   }
 
-  /** Asks one thing of one instance; returns the answer if there is one. */
+  /** Sends one request to one instance. Returns the response, or empty after an error. */
   Optional<Message> ask(int which, Message request) {
     Instance instance = instances.get(which);
     Client client = clients.get(which);
@@ -85,16 +84,17 @@ final class Caller implements AutoCloseable {
   }
 
   /**
-   * What was never sent, and a read without an answer, say nothing. Nor does what was sent to a
-   * learner: if it is in the log, nobody has asked for it.
+   * Records a failed call, unless it gives no information. That is true of a request that was never
+   * sent, of one that a learner rejected, and of a read without a response. If the log contains
+   * such a write, the check reports it as unrequested.
    */
   private void failed(String life, Message request, long invoked, Status status) {
     long returned = System.nanoTime();
     Outcome outcome = outcome(status);
     boolean unsent = status.getCause() instanceof ConnectException || Answers.fromLearner(status);
     if (status.getCause() instanceof ConnectException) {
-      // Nobody listens there: to ask again at once would only take the processor from those that
-      // are starting, and from the networks between them.
+      // The server is down. An immediate retry would take CPU from the starting servers and from
+      // the proxies between them.
       LockSupport.parkNanos(BACKOFF.toNanos());
     }
     boolean unread = request instanceof RangeRequest && outcome instanceof Open;
@@ -129,7 +129,7 @@ final class Caller implements AutoCloseable {
       case TxnRequest txn -> kv.txn(txn);
       case LeaseGrantRequest grant -> lease.leaseGrant(grant);
       case LeaseRevokeRequest revoke -> lease.leaseRevoke(revoke);
-      default -> throw new IllegalArgumentException("nobody asks this: " + request);
+      default -> throw new IllegalArgumentException("unsupported request: " + request);
     };
   }
 

@@ -15,11 +15,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who wrote which revision. An answered write says so itself. Of the revisions that are left over,
- * each must be a write of unknown outcome: one that would do just this at just this state, and that
- * was asked for before anybody saw it. Where several could be it (two deletions of the same key),
- * the assignment that explains the most is found by augmenting paths, so that nobody is accused
- * because of an unlucky guess. Used once, by one thread.
+ * Matches each revision to the operation that wrote it. Single use, not thread-safe.
+ *
+ * <p>An acknowledged write names its revision. Every other revision must match a write of unknown
+ * outcome. That write must produce the same events at that state, and must have started before any
+ * client saw the revision.
+ *
+ * <p>Several writes may fit, such as two deletions of the same key. Augmenting paths then find a
+ * maximum matching, so that an unlucky guess never causes a finding.
  */
 final class Claims {
   private final Log log;
@@ -28,13 +31,13 @@ final class Claims {
   private final Map<Long, Operation> writers = new HashMap<>();
   private final Map<Integer, Long> unknowns = new HashMap<>();
 
-  /** Leases of which an end was answered. */
+  /** Leases with an acknowledged revocation. */
   private final Set<Long> revoked = new HashSet<>();
 
-  /** By lease the last revision at which a key was attached to it. */
+  /** For each lease, the last revision that attached a key to it. */
   private final Map<Long, Long> attached = new HashMap<>();
 
-  /** Finds the writers that say so themselves. */
+  /** Matches the acknowledged writes to their revisions. */
   Claims(Log log, List<Operation> operations, List<String> findings) {
     this.log = log;
     this.operations = operations;
@@ -60,7 +63,7 @@ final class Claims {
     }
   }
 
-  /** A revoked lease with keys wrote its answer's revision; one without keys wrote nothing. */
+  /** A revocation wrote the revision in its response only if the lease had keys. */
   private void claimIfRevoked(Operation revoke, long revision) {
     if (log.has(revision)
         && revision > Log.FIRST_REVISION
@@ -70,13 +73,16 @@ final class Claims {
     }
   }
 
-  /** Whether an operation right before a revision does what happened there. */
+  /** Whether the operation produces a revision's events when applied to the preceding state. */
   private boolean does(Operation operation, long revision) {
     List<Event> events = log.events(revision);
     return Model.apply(operation.request(), log, revision - 1).events().equals(events);
   }
 
-  /** Finds the unknown writes that happened; adds a finding for each revision without a writer. */
+  /**
+   * Matches writes of unknown outcome to the remaining revisions. Adds a finding for each revision
+   * without a writer.
+   */
   void explainTheRest(RealTime time) {
     List<Operation> unknown =
         operations.stream()
@@ -104,7 +110,7 @@ final class Claims {
     }
   }
 
-  /** A read writes nothing; nor does the second end of a lease, where another is known. */
+  /** Reads and grants write no keys. Nor does a revocation, if another one was acknowledged. */
   private boolean canWrite(Operation operation) {
     return switch (operation.request()) {
       case RangeRequest ignored -> false;
@@ -114,7 +120,9 @@ final class Claims {
     };
   }
 
-  /** A lease to which a key is attached later has not ended yet. */
+  /**
+   * A revocation can't have written the revision if a later revision attaches a key to its lease.
+   */
   private boolean canBe(Operation operation, long revision) {
     boolean tooEarly =
         operation.request() instanceof LeaseRevokeRequest revoke
@@ -122,7 +130,7 @@ final class Claims {
     return !tooEarly && does(operation, revision);
   }
 
-  /** Gives a revision a writer, others giving way where they have another choice. */
+  /** Assigns a writer to a revision. Reassigns other revisions if they have another candidate. */
   private boolean assign(
       long revision, Map<Long, List<Operation>> candidates, RealTime time, Set<Integer> tried) {
     for (Operation operation : candidates.getOrDefault(revision, List.of())) {
@@ -143,11 +151,11 @@ final class Claims {
     StringBuilder text = new StringBuilder("revision " + revision);
     List<Event> events = log.events(revision);
     if (possible.isEmpty()) {
-      text.append(" is not what anybody of unknown outcome asked for");
+      text.append(" matches no write of unknown outcome");
     } else if (possible.stream().allMatch(one -> one.invoked() > time.firstSeen(revision))) {
-      text.append(" was seen before it was asked for by ").append(possible.getFirst());
+      text.append(" was seen before its request started: ").append(possible.getFirst());
     } else {
-      text.append(" happened once more than it was asked for by ").append(possible.getFirst());
+      text.append(" repeats a write that was requested once: ").append(possible.getFirst());
     }
     events.forEach(event -> text.append("; ").append(Operation.text(event)));
     for (long other = Log.FIRST_REVISION + 1; other <= log.last(); other++) {
@@ -165,13 +173,13 @@ final class Claims {
             some.stream().anyMatch(one -> one.getKv().getValue().equals(other.getKv().getValue())));
   }
 
-  /** Whether it is the operation that wrote a revision. */
+  /** Whether the operation wrote the revision. */
   boolean wrote(Operation operation, long revision) {
     Operation writer = writers.get(revision);
     return writer != null && writer.id() == operation.id();
   }
 
-  /** At which revision a write of unknown outcome happened; null if nowhere. */
+  /** Returns the revision that a write of unknown outcome created; null if it created none. */
   @Nullable Long revisionOf(Operation unknown) {
     return unknowns.get(unknown.id());
   }

@@ -4,7 +4,7 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import java.util.List;
 
-/** A real etcd: that nothing is found proves the judges. */
+/** A real etcd must pass. That validates the checkers. */
 final class EtcdLinearizabilityIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {

@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Three members of etcd: that nothing is found proves the faults. */
+/** Three etcd members must pass. That validates the faults. */
 final class EtcdQuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {

@@ -4,31 +4,32 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Something that goes wrong for a while.
+ * A temporary fault.
  *
- * @param begin makes it go wrong; returns when it has
- * @param end makes it right again; servers may need a while after
- * @param unharmed who must serve nevertheless, before it ends; asked after it has begun
+ * @param begin injects the fault, and returns when it is in effect
+ * @param end removes the fault; servers may need time to recover
+ * @param unharmed the instances that must keep serving during the fault; evaluated after {@code
+ *     begin}
  */
 record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>> unharmed) {
-  /** Something that may harm everybody. */
+  /** A fault that may affect every instance. */
   Fault(String name, Runnable begin, Runnable end) {
     this(name, begin, end, List::of);
   }
 
-  /** Something that happens in a moment. */
+  /** A fault without a duration. */
   static Fault at(String name, Runnable moment) {
     return new Fault(name, moment, () -> {});
   }
 
-  /** One that is chosen when it begins. */
+  /** A fault that is chosen each time it begins. */
   static Fault of(String name, Supplier<Fault> choice) {
     Chosen chosen = new Chosen(choice);
     return new Fault(
         name, chosen::begin, () -> chosen.fault.end().run(), () -> chosen.fault.unharmed().get());
   }
 
-  /** What was chosen last. */
+  /** Holds the latest choice. */
   private static final class Chosen {
     private final Supplier<Fault> choice;
     private Fault fault = at("nothing yet", () -> {});
@@ -44,7 +45,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
     }
   }
 
-  /** The same, if these serve while it lasts. */
+  /** Returns the same fault, during which these instances must keep serving. */
   Fault sparing(List<Instance> others) {
     return new Fault(name, begin, end, () -> others);
   }

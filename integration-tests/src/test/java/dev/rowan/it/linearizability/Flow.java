@@ -5,9 +5,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** One direction of a network: what becomes of the bytes that go there. Safe for concurrent use. */
+/** One direction of a network link. Forwards, delays or drops bytes. Thread-safe. */
 final class Flow {
-  /** Longer than a commit, much shorter than a request may take. */
+  /** Longer than a commit, and much shorter than the request timeout. */
   private static final Duration LATE = Duration.ofMillis(100);
 
   private static final int FLAKY_LATE_MILLIS_MAX = 200;
@@ -17,23 +17,23 @@ final class Flow {
   private Mode mode = Mode.PASS;
   private boolean closed;
 
-  /** What happens to bytes. */
+  /** How the flow treats bytes. */
   enum Mode {
-    /** They go on. */
+    /** Forwards bytes. */
     PASS,
-    /** They go on {@link Flow#LATE} later. */
+    /** Forwards bytes after {@link Flow#LATE}. */
     DELAY,
-    /** They wait, as when packets are lost and sent again. */
+    /** Holds bytes back, as when packets are lost and retransmitted. */
     HOLD,
-    /** They are lost, and the connection with the first of them. */
+    /** Drops the next bytes, and closes the connection. */
     LOSE,
-    /** Half of what comes first goes on, then the connection is lost. */
+    /** Forwards half of the next bytes, then closes the connection. */
     HALVE,
-    /** By chance they go on at once, or late, or the connection is lost with half of them. */
+    /** Chooses at random between forwarding, delaying and {@link #HALVE}. */
     FLAKY
   }
 
-  /** How bytes are treated from now on. */
+  /** Changes the mode. */
   void set(Mode next) {
     lock.lock();
     try {
@@ -44,7 +44,7 @@ final class Flow {
     }
   }
 
-  /** Lets go what waits. */
+  /** Releases all waiting threads. */
   void close() {
     lock.lock();
     try {
@@ -56,10 +56,11 @@ final class Flow {
   }
 
   /**
-   * Waits as long as bytes do.
+   * Blocks for as long as the mode holds bytes back.
    *
-   * @param length how many there are
-   * @return how many of them go on; the connection is lost if that is not all
+   * @param length the number of bytes that were read
+   * @return the number of bytes to forward; if it is less than {@code length}, the caller closes
+   *     the connection
    */
   int pass(int length) throws InterruptedException {
     lock.lock();
@@ -83,7 +84,7 @@ final class Flow {
     }
   }
 
-  /** Under the lock; ends early with the mode. */
+  /** Waits for a delay, or until the mode changes. The caller holds the lock. */
   private void await(Duration late) throws InterruptedException {
     Mode before = mode;
     long left = late.toNanos();
@@ -92,7 +93,10 @@ final class Flow {
     }
   }
 
-  /** Waits while bytes would, none being there. */
+  /**
+   * Blocks while the mode is {@link Mode#HOLD}, for events without bytes such as a connect or a
+   * close.
+   */
   void await() throws InterruptedException {
     lock.lock();
     try {

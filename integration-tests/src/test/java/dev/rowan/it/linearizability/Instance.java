@@ -19,9 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * One of the servers under test. Clients may connect from any thread; its faults are one thread's.
- */
+/** One of the servers under test. Any thread may create clients. Only one thread injects faults. */
 final class Instance {
   private static final Duration STATUS_MAX = Duration.ofSeconds(2);
 
@@ -35,38 +33,38 @@ final class Instance {
     this.server = server;
   }
 
-  /** A new client of it. */
+  /** Creates a client for this instance. */
   Client client() {
     return server.client();
   }
 
-  /** Which start of which instance this is. */
+  /** Identifies this instance and its current start, such as {@code 1.3}. */
   String life() {
     return number + "." + life.get();
   }
 
-  /** The server that it is now. */
+  /** The current server. */
   Server server() {
     return server;
   }
 
-  /** Another server takes its place, at the same port for clients; the one before has ended. */
+  /** Replaces the stopped server with another one on the same client port. */
   void become(Server other) {
     server = other;
     life.incrementAndGet();
   }
 
-  /** It has answered a client what takes the whole store to answer. */
+  /** Counts a response that needed a working store, unlike a serializable read. */
   void answers() {
     answered.incrementAndGet();
   }
 
-  /** How often it has answered. */
+  /** The number of counted responses. */
   long answered() {
     return answered.get();
   }
 
-  /** What it says of itself; nothing if it doesn't, or not soon. */
+  /** Returns the Status response; empty after an error or a timeout. */
   Optional<StatusResponse> status() {
     try (Client client = client()) {
       return Optional.of(
@@ -79,7 +77,7 @@ final class Instance {
     }
   }
 
-  /** What time it has, as its answers over HTTP say. */
+  /** Returns the server's wall clock time, from an HTTP {@code Date} header. */
   Instant date() {
     URI page = URI.create("http://127.0.0.1:" + server.port() + "/version");
     try (HttpClient http = HttpClient.newHttpClient()) {
@@ -95,7 +93,7 @@ final class Instance {
     }
   }
 
-  /** Kills it until it is started again. */
+  /** Returns a fault that kills the process and later restarts it. */
   Fault killed() {
     return new Fault("kill instance " + number, this::kill, () -> server.process().startAgain());
   }
@@ -105,7 +103,7 @@ final class Instance {
     life.incrementAndGet();
   }
 
-  /** Stops it where it is until it goes on. */
+  /** Returns a fault that suspends the process and later resumes it. */
   Fault suspended() {
     return new Fault(
         "suspend instance " + number,
@@ -113,7 +111,7 @@ final class Instance {
         () -> server.process().resume());
   }
 
-  /** Whether its process has not ended by itself. */
+  /** Whether the process is running. */
   boolean isAlive() {
     return server.process().isAlive();
   }

@@ -11,11 +11,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
-/** Three instances of Rowan over one database, one of them behind a bad network. */
+/** Three Rowan instances that share a database. One of them connects through a faulty network. */
 final class Instances {
   private Instances() {}
 
-  /** Takes a database server that has just been started, and ends it with the rest. */
+  /** Takes ownership of a newly started database server. Closing the subject stops it. */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();
     Way way = new Way(new Flow(), new Flow());
@@ -36,7 +36,7 @@ final class Instances {
         });
   }
 
-  /** All at once, so that they also meet on the empty database. */
+  /** Starts the instances concurrently, so that they also race to set up the empty database. */
   private static List<Server> start(List<String> endpoints) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       return endpoints.stream()

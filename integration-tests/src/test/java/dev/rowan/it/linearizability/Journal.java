@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Everything that clients did and were told. Safe for concurrent use. */
+/** Records the operations of all clients. Thread-safe. */
 final class Journal {
   private final List<Operation> operations = new ArrayList<>();
   private final AtomicLong revision = new AtomicLong(Log.FIRST_REVISION);
@@ -21,22 +21,22 @@ final class Journal {
     return List.copyOf(operations);
   }
 
-  /** Somebody was told of a revision. */
+  /** Records that a client received a revision. */
   void saw(long seen) {
     revision.accumulateAndGet(seen, Math::max);
   }
 
-  /** The highest revision that any client was told of. */
+  /** The highest revision that any client received. */
   long revision() {
     return revision.get();
   }
 
-  /** Somebody is about to compact. */
+  /** Records a compaction. Call it before sending the request. */
   void compacts(long asked) {
     compacted.accumulateAndGet(asked, Math::max);
   }
 
-  /** The highest revision that somebody asked to compact; 0 for none. */
+  /** The highest revision in any compaction request; 0 for none. */
   long compacted() {
     return compacted.get();
   }

@@ -2,7 +2,7 @@ package dev.rowan.it.linearizability;
 
 import com.google.protobuf.ByteString;
 
-/** Which keys a key and a range's end stand for (C-3). */
+/** Tests whether a key is in a range (C-3). */
 final class Keys {
   private static final ByteString OPEN = ByteString.copyFrom(new byte[] {0});
 

@@ -6,9 +6,9 @@ import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import java.time.Duration;
 import java.util.List;
 
-/** Whether in the end every instance holds the same, history and all. */
+/** Checks that all instances end a run with the same hash, which also covers old revisions. */
 final class LastHashes {
-  /** What an instance has of a compaction's order may be late. */
+  /** Time for the hashes to converge. An instance may apply a compaction late. */
   private static final Duration SAME_MAX = Duration.ofSeconds(20);
 
   private record Hash(int hash, long compactRevision) {}
@@ -16,9 +16,9 @@ final class LastHashes {
   private LastHashes() {}
 
   /**
-   * Asks every instance, nothing being written meanwhile; returns what is wrong.
+   * Compares the hashes of all instances, and returns the findings. No client may write meanwhile.
    *
-   * @param revision that all of them have
+   * @param revision a revision that all instances have reached
    */
   static List<String> check(Subject subject, long revision) {
     long deadline = System.nanoTime() + SAME_MAX.toNanos();

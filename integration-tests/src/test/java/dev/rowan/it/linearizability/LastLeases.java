@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Whether in the end every instance knows which keys each lease has. */
+/** Checks that every instance reports the right keys for each lease at the end of a run. */
 final class LastLeases {
-  /** Of thousands; those granted last. */
+  /** A run grants thousands of leases. Only this many of the newest are checked. */
   private static final int ASKED_MAX = 50;
 
   private LastLeases() {}
 
-  /** Asks every instance, nothing being written meanwhile; returns what is wrong. */
+  /** Queries every instance, and returns the findings. No client may write meanwhile. */
   static List<String> check(Subject subject, Leases leases) {
     List<String> findings = new ArrayList<>();
     List<Long> all = leases.all();
@@ -37,7 +37,7 @@ final class LastLeases {
           LeaseTimeToLiveResponse response = client.lease().leaseTimeToLive(request);
           if (!attached.equals(new HashSet<>(response.getKeysList()))) {
             findings.add(
-                "%s says of lease %d {%s}, but its keys are %s"
+                "%s reports lease %d as {%s}; expected keys %s"
                     .formatted(instance, id, Operation.text(response), attached));
           }
         }

@@ -16,22 +16,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the leases against the order of the writes. Leases have no revisions of their own, but each
- * id is granted once, so a lease lives from one place in the order to another: a key may be
- * attached in between only, and "not found" may be said outside only. Used once, by one thread.
+ * Checks leases against the order of the writes. Single use, not thread-safe.
+ *
+ * <p>Leases have no revisions. But each id is granted once, so a lease exists during one interval
+ * of the order. A key may be attached only inside that interval, and "not found" may be returned
+ * only outside it.
  */
 final class LeaseRules {
   private final List<String> findings;
   private final Map<Long, Life> lives = new HashMap<>();
 
-  /** What was asked about one lease. */
+  /** The grant and the revocations of one lease. */
   private static final class Life {
     private @Nullable Operation grant;
     private @Nullable Placed granted;
     private final List<Operation> revokes = new ArrayList<>();
     private @Nullable Placed revoked;
 
-    /** Whether it may have been away at a moment between the two times. */
+    /** Whether the lease may have been absent at some moment during the operation. */
     boolean mayBeAway(Operation asked) {
       boolean maybeNotYet = grant == null || granted == null || grant.returned() >= asked.invoked();
       return maybeNotYet
@@ -62,13 +64,13 @@ final class LeaseRules {
     } else if (placed.operation().request() instanceof LeaseRevokeRequest revoke) {
       Life life = life(revoke.getID());
       if (life.revoked != null) {
-        findings.add("a lease ended twice: " + life.revoked + " and " + placed);
+        findings.add("a lease was revoked twice: " + life.revoked + " and " + placed);
       }
       life.revoked = placed;
     }
   }
 
-  /** Adds a finding for each key that was attached to a lease outside its life. */
+  /** Adds a finding for each key that was attached to a lease outside its lifetime. */
   void checkAttachments(Log log) {
     for (long revision = Log.FIRST_REVISION + 1; revision <= log.last(); revision++) {
       for (Event event : log.events(revision)) {
@@ -83,28 +85,29 @@ final class LeaseRules {
   private void check(Life life, long place, Event event) {
     String text = Operation.text(event);
     if (life.grant == null) {
-      findings.add("attached to a lease that nobody granted: " + text);
+      findings.add("attached to a lease that was never granted: " + text);
     } else if (life.granted != null && place < life.granted.place()) {
       findings.add("attached to a lease before its grant, " + life.granted + ": " + text);
     }
     if (life.revoked != null && place > life.revoked.place()) {
-      findings.add("attached to a lease after its end, " + life.revoked + ": " + text);
+      findings.add("attached to a lease after its revocation, " + life.revoked + ": " + text);
     }
   }
 
-  /** Adds a finding for each rejection that cannot be true. */
+  /** Adds a finding for each "not found" about a lease that must have existed. */
   void checkRejections(List<Operation> operations) {
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
           && code == Status.Code.NOT_FOUND
           && leases(operation).noneMatch(id -> life(id).mayBeAway(operation))) {
-        findings.add("a lease that is there was not found: " + operation);
+        findings.add("an existing lease was not found: " + operation);
       }
     }
   }
 
   /**
-   * That a lease was not found, after it was granted and with one known end, is a sight of its end.
+   * Returns the observed revocations. A "not found" shows a revocation if the grant had finished
+   * and only one revocation was requested.
    */
   List<Sighting> sightings(List<Operation> operations) {
     List<Sighting> all = new ArrayList<>();
@@ -125,7 +128,7 @@ final class LeaseRules {
     return all;
   }
 
-  /** Whose absence can have been the reason for a rejection. */
+  /** The leases whose absence could have caused a rejection. */
   private static Stream<Long> leases(Operation operation) {
     return switch (operation.request()) {
       case PutRequest put -> Stream.of(put.getLease());

@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** The leases that clients share, each of which is granted once. Safe for concurrent use. */
+/** The lease ids that clients share. Each id is granted once. Thread-safe. */
 final class Leases {
-  /** So many are thought alive, and as many that ended are still used. */
+  /** Requests choose among this many live leases, and as many revoked ones. */
   private static final int KEPT_MAX = 5;
 
   private final List<Long> all = new ArrayList<>();
   private final List<Long> live = new ArrayList<>();
   private final List<Long> ended = new ArrayList<>();
 
-  /** The id of a lease that is about to be granted. */
+  /** Returns an unused id for a grant. */
   synchronized long create() {
     long id = all.size() + 1L;
     all.add(id);
@@ -24,7 +24,7 @@ final class Leases {
     return id;
   }
 
-  /** The id of a lease to be revoked. */
+  /** Picks a lease to revoke, and marks it as revoked. */
   synchronized long end(SplittableRandom random) {
     long id = any(random);
     if (live.remove(id)) {
@@ -36,13 +36,13 @@ final class Leases {
     return id;
   }
 
-  /** A lease that may be there or not; the first if there was none yet. */
+  /** Picks a live or, less often, a revoked lease. Returns 1 if there is none to pick. */
   synchronized long any(SplittableRandom random) {
     List<Long> from = ended.isEmpty() || random.nextInt(8) > 0 ? live : ended;
     return from.isEmpty() ? 1 : from.get(random.nextInt(from.size()));
   }
 
-  /** All that were ever asked for. */
+  /** All ids that were handed out. */
   synchronized List<Long> all() {
     return List.copyOf(all);
   }

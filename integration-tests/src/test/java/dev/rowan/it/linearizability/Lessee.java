@@ -19,14 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * A client that has one lease after the other, with a key each. It renews it for a while, now here
- * and now there, and then lets it end, and looks all the time whether the key is there. One
- * thread's.
+ * Holds one lease after another, each with one key. Renews the lease at random instances for a
+ * while, then lets it expire. Polls the key throughout. Not thread-safe.
  */
 final class Lessee implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /** What a lease is given again when somebody else leads, many times over. */
+  /** Timeout for an expiry. Allows for many leader changes, each of which resets the TTL. */
   private static final Duration END_MAX = Duration.ofSeconds(90);
 
   private static final int TTL_SECONDS_MIN = 2;
@@ -42,9 +41,9 @@ final class Lessee implements AutoCloseable {
   private int renewed;
 
   /**
-   * A client that has no lease yet.
+   * Creates a client without a lease.
    *
-   * @param firstId of its leases, which are counted on
+   * @param firstId the id of the first lease; later ids count up
    */
   Lessee(List<Instance> instances, SplittableRandom random, long firstId) {
     this.instances = instances;
@@ -56,20 +55,20 @@ final class Lessee implements AutoCloseable {
   /**
    * A lease.
    *
-   * @param id its key is named after it
+   * @param id also names the lease's key
    */
   private record Lease(long id, long ttlSeconds) {
     String key() {
       return "lease/" + id;
     }
 
-    /** When it may end at the earliest if it was granted or renewed after that moment. */
+    /** The earliest valid expiry of a lease that was granted or renewed after {@code fromNanos}. */
     long endNanos(long fromNanos) {
       return fromNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);
     }
   }
 
-  /** Goes on until it is told to stop and the last lease has ended. */
+  /** Runs until the latch opens and the last lease has expired. */
   void run(CountDownLatch stop) {
     for (long id = firstId; stop.getCount() > 0; id++) {
       Lease lease = new Lease(id, random.nextLong(TTL_SECONDS_MIN, TTL_SECONDS_MAX + 1));
@@ -80,17 +79,17 @@ final class Lessee implements AutoCloseable {
     }
   }
 
-  /** What went wrong; for after its end. */
+  /** The findings. Call after {@link #run} has returned. */
   List<String> findings() {
     return findings;
   }
 
-  /** How many leases have ended as they should; for after its end. */
+  /** The number of expired leases. Call after {@link #run} has returned. */
   int ended() {
     return ended;
   }
 
-  /** How many renewals were answered; for after its end. */
+  /** The number of successful renewals. Call after {@link #run} has returned. */
   int renewed() {
     return renewed;
   }
@@ -113,7 +112,7 @@ final class Lessee implements AutoCloseable {
         .isPresent();
   }
 
-  /** Until it is gone. */
+  /** Renews the lease a random number of times, then waits until its key is deleted. */
   private void live(Lease lease, long firstEndNanos) {
     long endNanos = firstEndNanos;
     int renewals = random.nextInt(RENEWALS_MAX);
@@ -126,15 +125,15 @@ final class Lessee implements AutoCloseable {
         }
         renewals--;
       } else if (System.nanoTime() - deadline > 0) {
-        findings.add(lease + " does not end");
+        findings.add(lease + " did not expire");
         return;
       }
     }
-    checkTime(lease, endNanos, "its key");
+    checkTime(lease, endNanos, "its key was deleted");
     ended++;
   }
 
-  /** As a linearizable read sees its key; still there if nobody answers. */
+  /** Whether a linearizable read finds the lease's key. Returns true if the read fails. */
   private boolean isThere(Lease lease) {
     RangeRequest request = Requests.get(lease.key()).build();
     return ask(client ->
@@ -146,7 +145,7 @@ final class Lessee implements AutoCloseable {
         .orElse(true);
   }
 
-  /** Returns whether it is known to have been renewed. */
+  /** Returns whether the server confirmed the renewal. */
   private boolean renew(Lease lease, long endNanos) {
     int which = random.nextInt(instances.size());
     try (LeaseSession session = clients.get(which).keepAlive()) {
@@ -157,7 +156,7 @@ final class Lessee implements AutoCloseable {
       }
       instances.get(which).answers();
       if (response.getTTL() <= 0) {
-        checkTime(lease, endNanos, "not renewed");
+        checkTime(lease, endNanos, "its renewal returned no TTL");
         return false;
       }
       renewed++;
@@ -169,12 +168,12 @@ final class Lessee implements AutoCloseable {
     long early = endNanos - System.nanoTime();
     if (early > 0) {
       findings.add(
-          "%s is gone %d ms early: %s"
+          "%s expired %d ms early: %s"
               .formatted(lease, TimeUnit.NANOSECONDS.toMillis(early), what));
     }
   }
 
-  /** Asks one of the instances by chance. */
+  /** Calls a random instance. Returns empty after an error. */
   private <R> Optional<R> ask(Function<Client, R> request) {
     int which = random.nextInt(instances.size());
     clients.get(which).channel().resetConnectBackoff();

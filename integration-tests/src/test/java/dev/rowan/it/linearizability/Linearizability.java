@@ -12,24 +12,25 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Judges a history of concurrent operations: is there one order of all of them, in which each gives
- * the answer that it gave, and which no two operations contradict by the clock?
+ * Checks that the recorded operations of a run are linearizable. They are if one total order
+ * explains every response and agrees with real time.
  *
- * <p>In general that is a search through all orders of what overlapped (Wing and Gong; Lowe and
- * Porcupine cut it short with a cache of states). Here nothing need be searched: each answer names
- * a revision, and with it the operation's place. A write that was acknowledged at revision 7 is the
- * 7th; a read, or a write that changed nothing, that answers revision 7 is after the 7th and before
- * the 8th. So the only order possible is written in the answers, and it remains to check it:
+ * <p>In general, a checker must search all orders of overlapping operations (Wing and Gong; Lowe
+ * and Porcupine prune the search with a cache of states). This one needs no search, because the
+ * revision in each response fixes the operation's place. A write acknowledged at revision 7 is at
+ * 7. A read, or a write that changed nothing, with revision 7 lies between the writes at 7 and 8.
+ * The responses therefore allow only one order, and the checker verifies it:
  *
  * <ol>
- *   <li>the log (what a watcher of everything got) has at each revision the write that claims it,
- *       and the {@link Model}, asked at the state before it, does just that and answers just that;
- *   <li>what answers the revision of a state is answered by the model at that state likewise;
- *   <li>no operation has a place before that of one that was over when it began. A place counts as
- *       seen when any answer or event of it has come to a client. Serializable reads may lag behind
- *       all that, but not behind what their own instance has answered before;
- *   <li>each revision that nobody claims is a write of unknown outcome, each of these once at most,
- *       and begun before anybody saw it ({@link Claims}). Those not found did not happen.
+ *   <li>The log holds the events that a watcher of all keys received. For each write, the {@link
+ *       Model} must produce the same events and the same response from the preceding state.
+ *   <li>For each other operation, the model must produce the same response at that revision.
+ *   <li>No operation is placed before one that had finished when it started. A place counts as seen
+ *       once a client has received a response or an event for it. A serializable read may lag
+ *       further, but not behind its own instance's earlier responses.
+ *   <li>Each unclaimed revision must match a write of unknown outcome that started before any
+ *       client saw the revision ({@link Claims}). Each such write matches at most one revision.
+ *       Unmatched writes did not happen.
  * </ol>
  *
  * <pre>
@@ -38,18 +39,18 @@ import java.util.stream.Collectors;
  *     client 3                                          |-- get a: a=1 at rev 2 --|
  *     watcher          2: a=1    3: a=2                                     --> time
  *
- *     log      2: a=1                3: a=2
- *     places   4 put a=1 (client 1)  6 nobody's: only client 2's put does this here, and it was
- *                                      begun before 3 was first seen, so it is that
- *                                    7 get a=2 (client 1): holds, a is 2 at 3
- *              5 get a=1 (client 3): a is 1 at 2, so the answer is true of that revision; but it
- *                                    began after the watcher had been told of 3 (place 7 > 5):
- *                                    a finding, this read is stale
+ *     log      2: a=1    3: a=2
+ *     place 4  put a=1 (client 1)
+ *     place 5  get a=1 (client 3): correct for revision 2. But the read started after the watcher
+ *              had received revision 3 (place 7 > 5). Finding: the read is stale.
+ *     place 6  unclaimed. Only client 2's put produces this event, and it started before revision
+ *              3 was first seen. That put therefore wrote revision 3.
+ *     place 7  get a=2 (client 1): correct for revision 3.
  * </pre>
  *
- * <p>A history without findings is linearizable, as the order is there; and one with a finding is
- * not, as there is no other order. Leases alone have no revisions: {@link LeaseRules} checks what
- * follows from their ids being granted once.
+ * <p>A run without findings is linearizable, because the order exists. A run with a finding is not,
+ * because no other order is possible. Only leases have no revisions. {@link LeaseRules} checks
+ * them, using the fact that each id is granted once.
  */
 final class Linearizability {
   private final Log log;
@@ -67,10 +68,10 @@ final class Linearizability {
   }
 
   /**
-   * Returns what is wrong with a history; nothing if it is linearizable.
+   * Returns the findings for a run; empty if the run is linearizable.
    *
-   * @param watched what watchers were told, and when
-   * @param compacted the highest revision that somebody asked to compact; 0 for none
+   * @param watched the revisions that watchers received, and when
+   * @param compacted the highest revision in any compaction request; 0 for none
    */
   static List<String> judge(
       Log log, List<Operation> operations, List<Sighting> watched, long compacted) {
@@ -109,7 +110,8 @@ final class Linearizability {
     long revision = Answers.revision(response);
     if (!log.has(revision)) {
       findings.add(
-          "the log ends at %d, so this was lost or never was: %s".formatted(log.last(), operation));
+          "the log ends at %d, before this response's revision: %s"
+              .formatted(log.last(), operation));
       return;
     }
     boolean wrote = claims.wrote(operation, revision);
@@ -117,11 +119,11 @@ final class Linearizability {
     Model.Result right = Model.apply(operation.request(), log, wrote ? revision - 1 : revision);
     if (!right.response().equals(Answers.plain(response))) {
       findings.add(
-          "a wrong answer, right at that revision were {%s}: %s"
+          "wrong response; expected {%s}: %s"
               .formatted(Operation.text(right.response()), operation));
     } else if (!right.events().equals(wrote ? log.events(revision) : List.of())) {
       findings.add(
-          "the log has not what was written: revision %d is %s, and should be %s: %s"
+          "wrong events in the log: revision %d has %s; expected %s: %s"
               .formatted(revision, log.events(revision), right.events(), operation));
     }
   }
@@ -143,14 +145,14 @@ final class Linearizability {
   private void checkRejections() {
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected rejected && !mayBeRejected(operation, rejected)) {
-        findings.add("refused without a reason: " + operation);
+        findings.add("rejected without a reason: " + operation);
       }
     }
   }
 
   private boolean mayBeRejected(Operation operation, Rejected rejected) {
     if (rejected.code() == Status.Code.NOT_FOUND) {
-      return true; // the leases' rules have looked at it
+      return true; // LeaseRules checks these.
     }
     if (rejected.code() != Status.Code.OUT_OF_RANGE
         || !(operation.request() instanceof RangeRequest range)

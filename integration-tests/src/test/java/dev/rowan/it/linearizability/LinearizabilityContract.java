@@ -16,31 +16,34 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Random histories of concurrent clients and faults, each over an empty store of its own. {@code
- * -Drowan.linearizability.seconds} sets for how long in all, {@code -Drowan.linearizability.seed}
- * makes the choices of one history again (though not its timing), and {@code
- * -Drowan.linearizability.compact=true} compacts meanwhile.
+ * Random runs of concurrent clients and faults. Each run starts with an empty store.
+ *
+ * <ul>
+ *   <li>{@code -Drowan.linearizability.seconds} sets the total duration.
+ *   <li>{@code -Drowan.linearizability.seed} repeats a run's random choices, but not its timing.
+ *   <li>{@code -Drowan.linearizability.compact=true} adds compactions.
+ * </ul>
  */
 abstract class LinearizabilityContract {
-  /** Small requests, so that watchers that catch up get fragments. */
+  /** A small request limit makes the server send fragments to watchers that catch up. */
   static final String[] FLAGS = {
     "--max-request-bytes=65536", "--watch-progress-notify-interval=200ms"
   };
 
-  /** Of one history: as much as fits in memory, as everything seen is kept. */
+  /** The longest single run. A run keeps everything that it records in memory. */
   private static final int HISTORY_SECONDS_MAX = 90;
 
   private static final int FINDINGS_SHOWN_MAX = 20;
 
-  /** How long clients and faults go on if nobody says so; starting and ending come on top. */
+  /** The default duration of the clients and faults. Setup and the final checks take extra time. */
   abstract int usualSeconds();
 
-  /** Whether each history has each fault once at least, however long that takes. */
+  /** Whether a run continues until each fault has occurred once. */
   boolean eachFault() {
     return false;
   }
 
-  /** Starts what is tested, empty. */
+  /** Starts the system under test with an empty store. */
   abstract Subject start();
 
   @TestFactory
@@ -71,7 +74,7 @@ abstract class LinearizabilityContract {
             folder.resolve("operations"),
             trial.operations().stream().map(Operation::toString).toList());
         assertThat(findings.subList(0, Math.min(findings.size(), FINDINGS_SHOWN_MAX)))
-            .as("-Drowan.linearizability.seed=%d, all of it in %s", seed, folder)
+            .as("-Drowan.linearizability.seed=%d, details in %s", seed, folder)
             .isEmpty();
       }
     }

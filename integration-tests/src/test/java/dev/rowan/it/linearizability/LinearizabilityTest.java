@@ -25,7 +25,7 @@ import io.grpc.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each way in which a history can be wrong is found, and nothing else is. */
+/** The checker finds each kind of violation, and accepts correct runs. */
 final class LinearizabilityTest {
   private final Story story = new Story();
 
@@ -78,7 +78,7 @@ final class LinearizabilityTest {
     assertFound();
 
     story.readsAt(2, get("a").build(), 11, 12);
-    assertFound("against real time: at revision 2");
+    assertFound("real-time order violated: at revision 2");
   }
 
   @Test
@@ -96,7 +96,7 @@ final class LinearizabilityTest {
     Message response = story.does(put("b", "2").build(), 3, 4);
     story.tells(put("a", "3").build(), 3, 4, response);
 
-    assertFound("two writes at revision 3", "a wrong answer");
+    assertFound("two writes at revision 3", "wrong response");
   }
 
   @Test
@@ -105,7 +105,7 @@ final class LinearizabilityTest {
     story.does(put("a", "2").build(), 3, 4);
     story.readsAt(2, get("a").build(), 5, 6);
 
-    assertFound("against real time: at revision 2, but begun after revision 3");
+    assertFound("real-time order violated: at revision 2, but started after revision 3");
   }
 
   @Test
@@ -125,7 +125,7 @@ final class LinearizabilityTest {
     story.does(get("a").build(), 5, 6);
     story.readsAt(2, get("a").build(), 7, 8);
 
-    assertFound("against real time");
+    assertFound("real-time order violated");
   }
 
   @Test
@@ -135,7 +135,7 @@ final class LinearizabilityTest {
     story.does(put("b", "2").build(), 3, 4);
     story.tells(move("b", "c", "3"), 5, 6, failed);
 
-    assertFound("against real time: at revision 2");
+    assertFound("real-time order violated: at revision 2");
   }
 
   @Test
@@ -146,7 +146,7 @@ final class LinearizabilityTest {
     assertFound();
 
     story.readsAt(2, get("a").setSerializable(true).build(), 7, 8);
-    assertFound("against real time: at revision 2");
+    assertFound("real-time order violated: at revision 2");
   }
 
   @Test
@@ -155,7 +155,7 @@ final class LinearizabilityTest {
     story.does(put("a", "2").build(), 9, 10);
     story.readsAt(3, get("a").setSerializable(true).build(), 3, 4);
 
-    assertFound("at revision 3, but begun after revision 3");
+    assertFound("at revision 3, but started after revision 3");
   }
 
   @Test
@@ -168,7 +168,7 @@ final class LinearizabilityTest {
     wrong.getKvsBuilder(0).setValue(bytes("2"));
     story.tells(get("a").setSerializable(true).build(), 3, 4, wrong.build());
 
-    assertFound("a wrong answer");
+    assertFound("wrong response");
   }
 
   @Test
@@ -187,7 +187,7 @@ final class LinearizabilityTest {
     story.does(put("a", "1").build(), 5, 6);
     story.does(put("b", "2").build(), 1, 2);
 
-    assertFound("against real time: at revision 2, but begun after revision 3");
+    assertFound("real-time order violated: at revision 2, but started after revision 3");
   }
 
   @Test
@@ -196,7 +196,7 @@ final class LinearizabilityTest {
     story.does(move("a", "b", "2"), 3, 4);
     story.halve(3);
 
-    assertFound("the log has not what was written");
+    assertFound("wrong events in the log");
   }
 
   @Test
@@ -207,7 +207,7 @@ final class LinearizabilityTest {
     assertFound();
 
     story.halve(3);
-    assertFound("revision 3 is not what anybody of unknown outcome asked for");
+    assertFound("revision 3 matches no write of unknown outcome");
   }
 
   @Test
@@ -224,7 +224,7 @@ final class LinearizabilityTest {
     response.getResponsesBuilder(0).getResponsePutBuilder().getHeaderBuilder().setRevision(3);
     story.tells(create, 3, 4, response.build());
 
-    assertFound("a wrong answer");
+    assertFound("wrong response");
   }
 
   @Test
@@ -236,7 +236,7 @@ final class LinearizabilityTest {
     wrong.getPrevKvBuilder().setValue(bytes("0"));
     story.tells(put("a", "2").setPrevKv(true).build(), 3, 4, wrong.build());
 
-    assertFound("a wrong answer");
+    assertFound("wrong response");
   }
 
   @Test
@@ -247,7 +247,7 @@ final class LinearizabilityTest {
     wrong.getKvBuilder().setVersion(1);
     story.transactions.put(3L, List.of(wrong.build()));
 
-    assertFound("the log has not what was written");
+    assertFound("wrong events in the log");
   }
 
   @Test
@@ -255,7 +255,7 @@ final class LinearizabilityTest {
     story.does(put("a", "1").build(), 1, 2);
     story.happens(put("a", "1").build());
 
-    assertFound("revision 3 is not what anybody of unknown outcome asked for");
+    assertFound("revision 3 matches no write of unknown outcome");
     assertFound("the same value is at revision 2");
   }
 
@@ -276,7 +276,7 @@ final class LinearizabilityTest {
     again.getKvBuilder().setModRevision(3).setVersion(2);
     story.transactions.put(3L, List.of(again.build()));
 
-    assertFound("revision 3 happened once more than it was asked for");
+    assertFound("revision 3 repeats a write that was requested once");
   }
 
   @Test
@@ -285,7 +285,7 @@ final class LinearizabilityTest {
     story.happens(put("a", "1").build());
     story.does(put("b", "2").build(), 2, 4);
 
-    assertFound("revision 2 was seen before it was asked for");
+    assertFound("revision 2 was seen before its request started");
   }
 
   @Test
@@ -300,7 +300,7 @@ final class LinearizabilityTest {
 
     story.does(put("a", "3").build(), 7, 8);
     story.happens(delete("a").build());
-    assertFound("revision 7 happened once more than it was asked for");
+    assertFound("revision 7 repeats a write that was requested once");
   }
 
   @Test
@@ -320,7 +320,7 @@ final class LinearizabilityTest {
   @Test
   void writeOfNobodyIsFound() {
     story.happens(put("a", "1").build());
-    assertFound("revision 2 is not what anybody of unknown outcome asked for");
+    assertFound("revision 2 matches no write of unknown outcome");
   }
 
   @Test
@@ -331,7 +331,7 @@ final class LinearizabilityTest {
     assertFound();
 
     story.happens(put("a", "1").setLease(7).build());
-    assertFound("is not what anybody", "attached to a lease after its end");
+    assertFound("matches no write", "attached to a lease after its revocation");
   }
 
   @Test
@@ -347,7 +347,7 @@ final class LinearizabilityTest {
   void leaseThatIsThereMustBeFound() {
     story.does(grant(7), 1, 2);
     story.rejects(put("a", "1").setLease(7).build(), 3, 4, Status.Code.NOT_FOUND, "lease");
-    assertFound("a lease that is there was not found");
+    assertFound("an existing lease was not found");
 
     story.does(revoke(7), 4, 5);
     assertFound();
@@ -362,13 +362,13 @@ final class LinearizabilityTest {
     assertFound();
 
     story.halve(4);
-    assertFound("a wrong answer", "revision 4 is not what anybody");
+    assertFound("wrong response", "revision 4 matches no write");
 
     story.operations.removeLast();
     story.transactions.remove(4L);
     story.does(revoke(7), 5, 6);
     story.tells(revoke(7), 7, 8, Model.apply(revoke(7), story.log(), 4).response());
-    assertFound("a lease ended twice");
+    assertFound("a lease was revoked twice");
   }
 
   @Test
@@ -379,7 +379,7 @@ final class LinearizabilityTest {
     story.does(revoke(7), 5, 20);
     story.rejects(put("a", "2").setLease(7).build(), 6, 7, Status.Code.NOT_FOUND, "lease");
 
-    assertFound("against real time: at revision 3, but begun after revision 4");
+    assertFound("real-time order violated: at revision 3, but started after revision 4");
   }
 
   @Test
@@ -387,7 +387,7 @@ final class LinearizabilityTest {
     story.does(put("a", "1").build(), 1, 2);
     story.rejects(get("a").build(), 3, 4, Status.Code.INTERNAL, "rowan: internal error");
     story.rejects(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "future");
-    assertFound("refused without a reason", "refused without a reason");
+    assertFound("rejected without a reason", "rejected without a reason");
 
     story.operations.removeLast();
     story.operations.removeLast();

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
 
-/** What happens to the network between the members of a quorum. */
+/** Faults of the network between the members of a quorum. */
 final class LinkFaults {
   private final Quorum quorum;
   private final Network network;
@@ -22,18 +22,18 @@ final class LinkFaults {
     return List.of(
         faults.one("the leader is cut off", leader, faults::cutOff),
         faults.one("a follower is cut off", follower, faults::cutOff),
-        faults.one("the leader hears nobody", leader, faults::deafen),
-        faults.one("a follower hears nobody", follower, faults::deafen),
-        faults.one("nobody hears the leader", leader, faults::mute),
-        faults.one("nobody hears a follower", follower, faults::mute),
-        faults.two("leader and follower are apart", true, true),
-        faults.two("a follower doesn't hear the leader", true, false),
-        faults.two("the leader doesn't hear a follower", false, true),
+        faults.one("the leader receives nothing", leader, faults::deafen),
+        faults.one("a follower receives nothing", follower, faults::deafen),
+        faults.one("the leader can't send", leader, faults::mute),
+        faults.one("a follower can't send", follower, faults::mute),
+        faults.two("the leader and a follower are partitioned", true, true),
+        faults.two("the leader can't send to a follower", true, false),
+        faults.two("a follower can't send to the leader", false, true),
         faults.one("the leader is slow", leader, member -> faults.both(member, Mode.DELAY)),
         faults.one("a follower is flaky", follower, member -> faults.both(member, Mode.FLAKY)),
-        faults.all("all are flaky", Mode.FLAKY),
-        faults.all("all are apart", Mode.HOLD),
-        faults.all("all are slow", Mode.DELAY),
+        faults.all("all links are flaky", Mode.FLAKY),
+        faults.all("all links are blocked", Mode.HOLD),
+        faults.all("all links are slow", Mode.DELAY),
         Fault.at("all connections are cut", faults.network::cut));
   }
 
@@ -68,7 +68,10 @@ final class LinkFaults {
         });
   }
 
-  /** Two don't hear each other, or one of them not the other; both hear the third. */
+  /**
+   * Blocks one or both directions between the leader and a follower. Both still reach the third
+   * member.
+   */
   private Fault two(String name, boolean fromLeader, boolean toLeader) {
     return Fault.of(
         name,

@@ -11,11 +11,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * All transactions of a store from its first one on, and the state after each. Immutable. Events
- * have no previous values: those follow from the state before.
+ * All transactions of a store, and the state after each. Events omit previous values, which follow
+ * from the preceding state. Immutable.
  */
 final class Log {
-  /** Of an empty store. */
+  /** The revision of an empty store. */
   static final long FIRST_REVISION = 1;
 
   private final List<List<Event>> transactions = new ArrayList<>();
@@ -27,7 +27,7 @@ final class Log {
   }
 
   /**
-   * The log of these transactions.
+   * Builds a log from transactions, keyed by revision.
    *
    * @throws IllegalArgumentException if a revision is missing between the first and the last
    */
@@ -63,12 +63,12 @@ final class Log {
     return FIRST_REVISION + transactions.size() - 1;
   }
 
-  /** Whether there was such a state. */
+  /** Whether the log contains the revision. */
   boolean has(long revision) {
     return revision >= FIRST_REVISION && revision <= last();
   }
 
-  /** What happened at a revision, in order; nothing at the first. */
+  /** The events of a revision, in order. The first revision has none. */
   List<Event> events(long revision) {
     return transactions.get((int) (revision - FIRST_REVISION));
   }

@@ -17,14 +17,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What happens to the machines that the members of a quorum run on: their clocks jump, by more than
- * any lease lasts, and their disks become slow.
+ * Faults of the machines that run a quorum: clocks jump by more than any lease's TTL, and disks
+ * become slow.
  */
 final class MachineFaults {
-  /** Longer than the leases of a history. */
+  /** Longer than the TTL of any lease in a run. */
   private static final Duration JUMP = Duration.ofDays(30);
 
-  /** Far less than it jumps; more than an answer takes. */
+  /** Tolerance for a member's clock. Far less than a jump, and more than a response takes. */
   private static final Duration EXACT = Duration.ofMinutes(2);
 
   private static final Duration FORCE = Duration.ofMillis(300);
@@ -33,7 +33,7 @@ final class MachineFaults {
   /** Longer than an election timeout. */
   private static final Duration HANG = Duration.ofSeconds(3);
 
-  /** Within which whoever is slow is asked to write something. */
+  /** A member with a slow disk must call fsync within this time. */
   private static final Duration FORCED_MAX = Duration.ofSeconds(20);
 
   private final Path folder = Server.newFolder("dials");
@@ -41,7 +41,7 @@ final class MachineFaults {
       Stream.of("0", "1", "2").map(name -> Dials.open(folder.resolve(name))).toList();
   private final Quorum quorum;
 
-  /** Members on good machines. */
+  /** Starts a quorum without active faults. */
   MachineFaults(String... flags) {
     quorum =
         Quorum.of((seat, cluster, state) ->
@@ -71,7 +71,7 @@ final class MachineFaults {
         allDisks());
   }
 
-  /** Which member's clock is how far off. */
+  /** Chooses the clock offset of each member. */
   private interface Offsets {
     IntFunction<Duration> choose();
   }
@@ -83,7 +83,7 @@ final class MachineFaults {
     };
   }
 
-  /** Nobody is harmed by it. */
+  /** All members must keep serving during a clock fault. */
   private Fault clocks(String name, Offsets offsets) {
     return Fault.of(
         name,
@@ -133,7 +133,7 @@ final class MachineFaults {
         quorum::instances);
   }
 
-  /** Makes disks so slow that each fsync takes so much longer. */
+  /** Adds a delay to each fsync of these members. */
   void slowDown(Duration force, List<Instance> members) {
     for (Instance member : members) {
       dials.get(quorum.instances().indexOf(member)).disk(force, Duration.ZERO);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Members of a quorum come and go while it serves: each that comes is a new one, and empty. */
+/** Membership changes while a quorum serves. Each added member is new and starts empty. */
 final class MemberFaults {
   private static final Duration CHANGE_MAX = Duration.ofSeconds(60);
 
@@ -30,11 +30,11 @@ final class MemberFaults {
     return List.of(
         Fault.at("a follower is replaced", () -> faults.replace(quorum.follower())),
         Fault.at("the leader is replaced", () -> faults.replace(quorum.leader())),
-        Fault.at("the leader is replaced beside a fourth", faults::growAndShrink),
-        Fault.at("another is to lead", faults::moveLeader));
+        Fault.at("the leader is replaced in a quorum of four", faults::growAndShrink),
+        Fault.at("leadership moves", faults::moveLeader));
   }
 
-  /** Who sits there is removed, and another one added; with two members in between. */
+  /** Removes the member in a slot, then adds a new one. The quorum has two members in between. */
   static void replace(Quorum quorum, int seat) {
     new MemberFaults(quorum).replace(seat);
   }
@@ -45,7 +45,7 @@ final class MemberFaults {
     add(asked, seat);
   }
 
-  /** With four members in between, twice. */
+  /** Adds a fourth member, replaces the leader, and removes the fourth member again. */
   private void growAndShrink() {
     int leader = quorum.leader();
     int asked = quorum.another(leader);
@@ -80,7 +80,7 @@ final class MemberFaults {
     promote(asked, seat);
   }
 
-  /** Rejected until it has caught up. */
+  /** Retries, because the leader rejects a promotion until the learner has caught up. */
   private void promote(int asked, int seat) {
     long id = id(asked, seat).orElseThrow();
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
@@ -99,12 +99,14 @@ final class MemberFaults {
     try (Client client = quorum.instance(leader).client()) {
       var _ = client.maintenance().moveLeader(request);
     } catch (StatusRuntimeException e) {
-      // It may have ceased to lead just before.
+      // The member may have just lost its leadership.
       System.out.println("  " + e.getStatus());
     }
   }
 
-  /** Asks again until it is so: an answer may be lost, and a change rejected for the moment. */
+  /**
+   * Retries until the condition holds. A response may be lost, or a change temporarily rejected.
+   */
   private void until(String what, int asked, Consumer<Client> request, Holds holds) {
     await(what)
         .atMost(CHANGE_MAX)
@@ -128,7 +130,7 @@ final class MemberFaults {
     return find(asked, seat).map(Member::getID);
   }
 
-  /** Who is in that seat, as one of the others has it in the order. */
+  /** Finds a slot's member in another member's linearizable member list. */
   private Optional<Member> find(int asked, int seat) {
     String url = quorum.seat(seat).peerUrl();
     return await("the list of members")

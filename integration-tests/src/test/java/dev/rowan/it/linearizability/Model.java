@@ -27,9 +27,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What etcd answers to a request at a state, and what it then does: the part of its API that the
- * clients of these tests use, written from the contract, not from Rowan's code. Used for one
- * request.
+ * A model of the part of etcd's API that these tests use. Computes a request's response and events
+ * at a given state. It follows the contract, not Rowan's code. Each instance handles one request.
  */
 final class Model {
   private final Log log;
@@ -44,14 +43,14 @@ final class Model {
   }
 
   /**
-   * What a request gives.
+   * The result of a request.
    *
-   * @param response its headers have a revision only
-   * @param events none if it changes nothing
+   * @param response its headers contain only the revision
+   * @param events empty if the request changes nothing
    */
   record Result(Message response, List<Event> events) {}
 
-  /** Carries out a request right after a revision of the log. */
+  /** Applies a request to the state at revision {@code before}. */
   static Result apply(Message request, Log log, long before) {
     Model model = new Model(log, before);
     Message response =

@@ -11,24 +11,26 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The network between the members of a quorum, of which each direction between each two can be bad
- * by itself. Members are counted from 0. Before each there is a {@link Proxy} under whose address
- * all others know it; who calls is found out by the process that a connection comes from. What goes
- * from one member to another goes as requests of the one and as answers of the one to the other.
+ * The network between the members of a quorum. Each direction between two members can fail
+ * independently. Members are numbered from 0.
+ *
+ * <p>Each member advertises the address of a {@link Proxy} in front of it. The proxy identifies the
+ * caller by the process that owns the connection. Traffic from A to B consists of A's requests to B
+ * and A's responses to B.
  */
 final class Network implements AutoCloseable {
   private final List<Proxy> proxies = new ArrayList<>();
 
-  /** By who sends, then by who is to receive. */
+  /** Indexed by sender, then by receiver. */
   private final List<List<Flow>> flows;
 
   private final IntToLongFunction pids;
 
   /**
-   * A good network.
+   * Creates a network without faults.
    *
    * @param listen the ports that the members listen on
-   * @param pids the process of each member that runs; asked by any thread
+   * @param pids returns the process id of a running member; called on any thread
    */
   Network(List<Integer> listen, IntToLongFunction pids) {
     this.pids = pids;
@@ -53,22 +55,22 @@ final class Network implements AutoCloseable {
         .map(caller -> new Way(flows.get(caller).get(called), flows.get(called).get(caller)));
   }
 
-  /** The port under which the others know a member. */
+  /** The proxy port through which the others reach a member. */
   int port(int member) {
     return proxies.get(member).port();
   }
 
-  /** Treats what one member sends to another. */
+  /** Sets the mode of the traffic from one member to another. */
   void set(int from, int to, Mode mode) {
     flows.get(from).get(to).set(mode);
   }
 
-  /** Treats what a member sends to all others. */
+  /** Sets the mode of a member's outbound traffic. */
   void setOut(int member, Mode mode) {
     others(member).forEach(other -> set(member, other, mode));
   }
 
-  /** Treats what all others send to a member. */
+  /** Sets the mode of a member's inbound traffic. */
   void setIn(int member, Mode mode) {
     others(member).forEach(other -> set(other, member, mode));
   }

@@ -6,30 +6,31 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.Status;
 
 /**
- * One request of a client, and what it was told.
+ * One client request and its outcome.
  *
- * @param id counts the operations of a history
- * @param instance which life of which instance was asked; empty if it may have been either of two
- * @param invoked when it was sent, in {@link System#nanoTime}
- * @param returned when the answer was there; {@link Long#MAX_VALUE} while the outcome is unknown
+ * @param id the operation's number in the run
+ * @param instance the instance and its start, from {@link Instance#life}; empty if the instance
+ *     restarted during the call
+ * @param invoked when the request was sent, in {@link System#nanoTime}
+ * @param returned when the response arrived; {@link Long#MAX_VALUE} if the outcome is unknown
  */
 record Operation(
     int id, String instance, Message request, long invoked, long returned, Outcome outcome) {
   private static final int TEXT_CHARS_MAX = 400;
 
-  /** What the client was told. */
+  /** The outcome that the client saw. */
   sealed interface Outcome {}
 
-  /** It happened, and this is the answer. */
+  /** The request succeeded with this response. */
   record Answered(Message response) implements Outcome {}
 
-  /** It did not happen and never will. */
+  /** The request had no effect, and never will. */
   record Rejected(Status.Code code, String text) implements Outcome {}
 
-  /** It may have happened, may happen yet, or never will. */
+  /** The request may have taken effect, or may still do so. */
   record Open(String status) implements Outcome {}
 
-  /** Whether it asks for no more than a state that was. */
+  /** Whether this is a serializable read, which may return an older state. */
   boolean serializable() {
     return request instanceof RangeRequest range && range.getSerializable();
   }
@@ -53,7 +54,7 @@ record Operation(
             told);
   }
 
-  /** A message on one line, cut to what a reader takes in. */
+  /** Renders a message on one line, truncated to a readable length. */
   static String text(Message message) {
     String text = TextFormat.printer().emittingSingleLine(true).printToString(message);
     return text.length() > TEXT_CHARS_MAX ? text.substring(0, TEXT_CHARS_MAX) + "..." : text;

@@ -1,13 +1,13 @@
 package dev.rowan.it.linearizability;
 
 /**
- * An operation and where in the one order it took effect: a write as its revision, anything else
- * right after the revision that its answer names.
+ * An operation and its place in the total order. A write is at its revision. Any other operation is
+ * directly after the revision in its response.
  */
 record Placed(Operation operation, long revision, boolean wrote) {
   /**
-   * Its place as a number: of a write twice its revision, and one more of what comes between it and
-   * the next. What is between the same two writes changes nothing, so its own order is free.
+   * The place as a number: {@code 2 * revision} for a write, and one more for other operations.
+   * Operations between the same two writes change nothing, so they share a place.
    */
   long place() {
     return wrote ? at(revision) : after(revision);

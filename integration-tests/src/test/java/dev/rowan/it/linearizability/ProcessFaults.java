@@ -7,7 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
-/** What happens to the processes of a quorum: killed or standing still, by their part in it. */
+/** Faults that kill or suspend the processes of a quorum, chosen by role. */
 final class ProcessFaults {
   private static final int KILLS_IN_A_ROW = 2;
 
@@ -36,7 +36,10 @@ final class ProcessFaults {
         });
   }
 
-  /** None of them serves before another runs. They are killed again as soon as they serve. */
+  /**
+   * Kills all members, and kills them again as soon as they are ready. They restart in parallel,
+   * because no member is ready until another one runs.
+   */
   private Fault allKilled() {
     List<Fault> each = quorum.instances().stream().map(Instance::killed).toList();
     return new Fault(

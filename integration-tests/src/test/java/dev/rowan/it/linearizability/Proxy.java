@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The network before a server: passes bytes on as the flows of a connection say. Safe for
- * concurrent use. Each direction of each connection is a thread.
+ * A TCP proxy in front of a server. Each connection's {@link Flow}s decide how its bytes are
+ * forwarded. Each direction of a connection has its own thread. Thread-safe.
  */
 final class Proxy implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -29,7 +29,7 @@ final class Proxy implements AutoCloseable {
   private final Function<Socket, Optional<Way>> ways;
   private final Set<Link> links = ConcurrentHashMap.newKeySet();
 
-  /** What the two directions of a connection are. */
+  /** The flows for the two directions of a connection. */
   record Way(Flow requests, Flow answers) {}
 
   private Proxy(int target, ServerSocket listener, Function<Socket, Optional<Way>> ways) {
@@ -55,9 +55,9 @@ final class Proxy implements AutoCloseable {
   }
 
   /**
-   * Listens on a free port of the loopback address, for connections to another.
+   * Listens on a free loopback port, and forwards connections to the target port.
    *
-   * @param ways of a connection that somebody made; nothing if it is not to be
+   * @param ways returns the flows for an accepted connection; empty closes the connection
    */
   static Proxy to(int target, Function<Socket, Optional<Way>> ways) {
     try {
@@ -71,7 +71,7 @@ final class Proxy implements AutoCloseable {
     }
   }
 
-  /** Likewise, all connections going the same way. */
+  /** Starts a proxy whose connections all share the same flows. */
   static Proxy to(int target, Way way) {
     return to(target, _ -> Optional.of(way));
   }
@@ -80,13 +80,13 @@ final class Proxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** What can go wrong on one way for everybody, and with its connections. */
+  /** The faults of the shared flows, and a fault that cuts all connections. */
   List<Fault> faults(Way way) {
     return List.of(
         cut(),
         new Fault("network DELAY", () -> set(way, Mode.DELAY), () -> set(way, Mode.PASS)),
         new Fault("network HOLD", () -> set(way, Mode.HOLD), () -> set(way, Mode.PASS)),
-        fault("network loses answers", way.answers(), Mode.LOSE),
+        fault("network loses responses", way.answers(), Mode.LOSE),
         fault("network loses requests", way.requests(), Mode.HALVE));
   }
 
@@ -99,7 +99,7 @@ final class Proxy implements AutoCloseable {
     return new Fault(name, () -> flow.set(wrong), () -> flow.set(Mode.PASS));
   }
 
-  /** Cuts every connection. */
+  /** Returns a fault that cuts every connection. */
   Fault cut() {
     return Fault.at("network cut", this::cutAll);
   }
@@ -140,7 +140,7 @@ final class Proxy implements AutoCloseable {
     pump(link, link.client, link.server, way.requests);
   }
 
-  /** That one side has left is not known to the other before bytes could be. */
+  /** Copies bytes in one direction. A flow that holds bytes back also holds back the close. */
   private void pump(Link link, Socket source, Socket sink, Flow flow) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
@@ -155,13 +155,13 @@ final class Proxy implements AutoCloseable {
       }
       flow.await();
     } catch (IOException | InterruptedException e) {
-      // One of them has left, and so does the other.
+      // One side has closed, so the other is closed too.
     } finally {
       end(link);
     }
   }
 
-  /** A connection that was reset has ended too. */
+  /** Treats a connection reset as the end of the stream. */
   private static int read(InputStream from, byte[] buffer) {
     try {
       return from.read(buffer);

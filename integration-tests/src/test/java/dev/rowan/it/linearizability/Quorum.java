@@ -20,20 +20,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Three members of a quorum, a seat for a fourth, the network between them, and who of them leads.
- * One thread's, as its faults are.
+ * Three quorum members, a spare slot for a fourth, and the network between them. Not thread-safe:
+ * only the thread that injects faults uses it.
  */
 final class Quorum implements AutoCloseable {
   private static final int MEMBERS = 3;
 
-  /** The seat that is empty at first, and that clients don't go to. */
+  /** The slot that starts empty. Clients never connect to it. */
   static final int SPARE = 3;
 
   private static final Duration ELECTION_MAX = Duration.ofSeconds(60);
 
   private final Seat.Start start;
 
-  /** Who sits where, by the seat's number; the network asks at any time. */
+  /** The servers by slot number. The network's threads read it at any time. */
   private final Map<Integer, Server> servers = new ConcurrentSkipListMap<>();
 
   private final Network network;
@@ -70,22 +70,22 @@ final class Quorum implements AutoCloseable {
     return server == null ? 0 : server.process().pid();
   }
 
-  /** Members as they are started; returns when all serve. */
+  /** Starts the members with the given function, and waits until all are ready. */
   static Quorum of(Seat.Start start) {
     return new Quorum(start);
   }
 
-  /** Members of Rowan. */
+  /** Starts a quorum of Rowan members. */
   static Quorum ofRowan(String... flags) {
     return of((seat, cluster, state) -> rowan(Rowan.OPTIMISED, seat, cluster, state, flags));
   }
 
-  /** Starts a member of Rowan, with more flags of the JVM's. */
+  /** Starts a Rowan member with additional JVM flags. */
   static Server rowan(List<String> jvm, Seat seat, String cluster, String state, String... flags) {
     return Rowan.member(jvm, seat.name(), seat.port(), seat.listen(), cluster, with(state, flags));
   }
 
-  /** Members of etcd. */
+  /** Starts a quorum of etcd members. */
   static Quorum ofEtcd(String... flags) {
     return of((seat, cluster, state) ->
         Etcd.member(
@@ -97,7 +97,7 @@ final class Quorum implements AutoCloseable {
         .toArray(String[]::new);
   }
 
-  /** These with faults; closed with them. */
+  /** Returns the members and the faults as a subject. Closing the subject closes this quorum. */
   Subject subject(List<Fault> faults) {
     return new Subject(instances, faults, this::close);
   }
@@ -110,7 +110,7 @@ final class Quorum implements AutoCloseable {
     return instances.get(number);
   }
 
-  /** All but one. */
+  /** All members except one. */
   List<Instance> others(int number) {
     return IntStream.range(0, MEMBERS)
         .filter(other -> other != number)
@@ -126,7 +126,7 @@ final class Quorum implements AutoCloseable {
     return seats.get(number);
   }
 
-  /** Who sits there is gone for good, and its data with it. */
+  /** Kills the member in a slot, and deletes its data. */
   void leave(int number) {
     Server gone = servers.remove(number);
     if (gone != null) {
@@ -134,7 +134,9 @@ final class Quorum implements AutoCloseable {
     }
   }
 
-  /** Somebody new takes an empty seat, as one whom the others have added; waits until it serves. */
+  /**
+   * Starts a member in an empty slot, and waits until it is ready. The cluster must have added it.
+   */
   void join(int number) {
     String cluster =
         Stream.concat(servers.keySet().stream(), Stream.of(number))
@@ -149,7 +151,7 @@ final class Quorum implements AutoCloseable {
     }
   }
 
-  /** The number of the member that leads; waits until there is one. */
+  /** Waits for a leader, and returns its number. */
   int leader() {
     return await("a leader")
         .atMost(ELECTION_MAX)
@@ -167,17 +169,17 @@ final class Quorum implements AutoCloseable {
         .map(Seen::number);
   }
 
-  /** One by chance of those that do not lead. */
+  /** Picks a random follower. */
   int follower() {
     return another(leader());
   }
 
-  /** One by chance beside one. */
+  /** Picks a random member other than this one. */
   int another(int number) {
     return (number + random.nextInt(1, MEMBERS)) % MEMBERS;
   }
 
-  /** The third beside two. */
+  /** Returns the member that is neither of these two. */
   int third(int one, int other) {
     return IntStream.range(0, MEMBERS)
         .filter(member -> member != one && member != other)

@@ -22,23 +22,23 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Those who do not lead: who watches at them misses nothing, and who was away catches up. */
+/** Watchers on followers miss no events, and a follower catches up after an absence. */
 final class QuorumFollowersIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
-  /** A log that is cut so soon doesn't reach back to what was missed. */
+  /** Truncates the Raft log early, so that it no longer holds the missed entries. */
   private static final String[] SHORT_LOG = {
     "--snapshot-count=100", "--snapshot-catchup-entries=20"
   };
 
-  /** As the log is dropped by whole files of 8 MiB, some of those. */
+  /** Enough writes for several log files, because truncation drops whole files of 8 MiB. */
   private static final int MISSED = 500;
 
   private static final String VALUE = "v".repeat(64 << 10);
   private static final String CAUGHT_UP =
       "replaced this member's store with a copy of the leader's";
 
-  /** The streams stay open while another one than theirs loses its process, and the lead. */
+  /** Streams on the followers stay open when the leader is killed. */
   @Test
   void watchesElsewhereSurviveTheLeadersEnd() {
     try (Quorum quorum = Quorum.ofRowan()) {
@@ -81,7 +81,7 @@ final class QuorumFollowersIT {
     }
   }
 
-  /** Of all events until the last; fails if the stream ends. */
+  /** Returns the revisions of all events up to {@code last}. Fails if the stream ends. */
   private static List<Long> revisions(WatchSession watch, long last) {
     List<Long> seen = new ArrayList<>();
     while (seen.isEmpty() || seen.getLast() < last) {
@@ -118,7 +118,7 @@ final class QuorumFollowersIT {
     }
   }
 
-  /** Somebody misses more than the log has, and comes back while more is written. */
+  /** A member misses more entries than the log retains, then returns while writes continue. */
   private static void catchUp(Quorum quorum, int behind, Runnable comeBack)
       throws InterruptedException, ExecutionException {
     try (Client client = quorum.others(behind).getFirst().client()) {
@@ -131,7 +131,7 @@ final class QuorumFollowersIT {
     assertSame(quorum);
   }
 
-  /** One after the other, so that each is an entry of the log. */
+  /** Writes in sequence, so that each put is a separate log entry. */
   private static void write(Client client, int puts) {
     for (int i = 0; i < puts; i++) {
       var _ = client.kv().put(Requests.put("k" + i % 50, VALUE).build());

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 /**
- * L-8: no lease ends early while the members of a quorum fail, lose each other or have wrong
- * clocks; and each ends. {@code -Drowan.linearizability.seconds} sets for how long.
+ * L-8: every lease expires, and none expires early, while quorum members fail, are partitioned or
+ * have wrong clocks. {@code -Drowan.linearizability.seconds} sets the duration.
  */
 final class QuorumLeaseIT {
   private static final int LESSEES = 6;
@@ -55,7 +55,7 @@ final class QuorumLeaseIT {
       try {
         troubles.get(time.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
-        // It goes on until it is told to stop.
+        // Expected: the faults continue until the latch opens.
       } finally {
         stop.countDown();
       }
@@ -72,7 +72,7 @@ final class QuorumLeaseIT {
   private static void judge(List<Lessee> lessees) {
     int ended = lessees.stream().mapToInt(Lessee::ended).sum();
     int renewed = lessees.stream().mapToInt(Lessee::renewed).sum();
-    System.out.println(ended + " leases ended, after " + renewed + " renewals");
+    System.out.println(ended + " leases expired, after " + renewed + " renewals");
     assertThat(lessees).flatMap(Lessee::findings).isEmpty();
     assertThat(lessees).allMatch(lessee -> lessee.ended() > 0);
     assertThat(renewed).isPositive();

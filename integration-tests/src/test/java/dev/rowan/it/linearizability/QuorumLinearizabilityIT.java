@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-/** Three members of a quorum, whose processes are killed and stand still. */
+/** Three quorum members whose processes are killed and suspended. */
 final class QuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {

@@ -9,7 +9,7 @@ import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Three members of a quorum, whose clocks jump, and whose disks are slow. */
+/** Three quorum members whose clocks jump and whose disks are slow. */
 final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 
@@ -32,7 +32,7 @@ final class QuorumMachinesIT extends LinearizabilityContract {
     return faults.quorum().subject(faults.list());
   }
 
-  /** Of two slow disks of three, every majority has one. */
+  /** With two slow disks out of three, every majority includes a slow one. */
   @Test
   void writeIsAnsweredOnceAMajorityHasItOnDisk() {
     MachineFaults machines = new MachineFaults();
@@ -65,8 +65,8 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   }
 
   /**
-   * Waits until the list of members has every member's client URLs. Each comes with an entry of its
-   * own, and the put would also wait for that entry's fsync.
+   * Waits until the member list has every member's client URLs. Each member publishes them in a
+   * separate log entry, and the put would also wait for that entry's fsync.
    */
   private static void awaitPublished(Client client) {
     await()

@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-/** A quorum whose members are replaced one after the other, the one that leads too. */
+/** A quorum whose members, including the leader, are replaced one at a time. */
 final class QuorumMembersIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {

@@ -1,6 +1,9 @@
 package dev.rowan.it.linearizability;
 
-/** Three members of a quorum that lose each other: all of them, one of them, one direction. */
+/**
+ * Three quorum members under network partitions: of all members, of one member, or in one
+ * direction.
+ */
 final class QuorumPartitionIT extends LinearizabilityContract {
   @Override
   int usualSeconds() {

@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the one order agrees with the clock: what was over comes before what began later. */
+/**
+ * Checks the total order real-time order violated: an operation that has finished precedes any that
+ * starts later.
+ */
 final class RealTime {
   private final List<Sighting> sightings;
   private final long[] firstSeen;
 
   /**
-   * Takes what clients saw.
+   * Indexes the observations of all clients.
    *
    * @param last the log's last revision
    */
@@ -28,12 +31,12 @@ final class RealTime {
     }
   }
 
-  /** When somebody was first told of a revision, or of a later one. */
+  /** When any client first received this revision or a later one. */
   long firstSeen(long revision) {
     return firstSeen[(int) revision];
   }
 
-  /** Adds a finding for each that began after somebody had seen more than it did. */
+  /** Adds a finding for each operation that started after a client had seen a later place. */
   void check(List<Placed> operations, List<String> findings) {
     List<Placed> byStart =
         operations.stream()
@@ -51,7 +54,7 @@ final class RealTime {
       }
       if (furthest != null && placed.place() < furthest.place()) {
         findings.add(
-            "against real time: at revision %d, but begun after revision %d had been seen by %s: %s"
+            "real-time order violated: at revision %d, but started after revision %d had been seen by %s: %s"
                 .formatted(
                     placed.revision(),
                     Objects.requireNonNull(furthest).place() / 2,

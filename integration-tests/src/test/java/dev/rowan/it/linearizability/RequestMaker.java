@@ -25,14 +25,14 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes random requests over keys so few that clients meet on them all the time. Each put has a
- * value of its own. Remembers what its client was told of the keys, so that compares hold about
- * half the time. One thread's.
+ * Generates random requests on so few keys that clients contend constantly. Each put has a unique
+ * value. Remembers the last state that its client read of each key, so that about half of the
+ * compares hold. Not thread-safe.
  */
 final class RequestMaker {
   private static final List<String> KEYS = List.of("a0", "a1", "a2", "a3", "b0", "b1", "b2", "b3");
 
-  /** Now and then a value is large, so that catching up fills more than one fragment. */
+  /** Some values are large, so that a watcher that catches up needs several fragments. */
   private static final int LARGE_CHARS = 2000;
 
   private static final int RECENT_REVISIONS = 500;
@@ -55,7 +55,7 @@ final class RequestMaker {
   /**
    * Makes the next request.
    *
-   * @param revision that some client was told of
+   * @param revision a revision that a client has received
    */
   Message next(long revision) {
     int kind = random.nextInt(100);
@@ -112,7 +112,9 @@ final class RequestMaker {
     return range.setSerializable(percent(30));
   }
 
-  /** Compares some keys with what is known of them; then writes, or else reads them. */
+  /**
+   * Compares some keys with their last known state. Writes on success, and reads them on failure.
+   */
   private TxnRequest txn() {
     List<String> keys = new ArrayList<>(KEYS);
     Collections.shuffle(keys, java.util.Random.from(random));
@@ -165,7 +167,7 @@ final class RequestMaker {
     };
   }
 
-  /** Takes note of what the keys were. */
+  /** Remembers the state of the keys in a response. */
   void learn(Message request, Message response) {
     switch (response) {
       case RangeResponse range -> learn((RangeRequest) request, range);
@@ -187,7 +189,10 @@ final class RequestMaker {
     response.getKvsList().forEach(kv -> known.put(kv.getKey(), kv));
   }
 
-  /** A watcher of some keys, from any time, recent ones mostly. */
+  /**
+   * Generates a watch request with a random range and start revision. Recent revisions are more
+   * likely.
+   */
   static WatchCreateRequest watch(SplittableRandom random, long oldest, long revision) {
     WatchCreateRequest.Builder watch =
         switch (random.nextInt(4)) {

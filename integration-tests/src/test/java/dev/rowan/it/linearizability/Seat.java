@@ -3,19 +3,19 @@ package dev.rowan.it.linearizability;
 import dev.rowan.it.Server;
 
 /**
- * Where a member of a quorum is: at the same ports whoever it is.
+ * The addresses of a quorum member. A replacement member reuses them.
  *
- * @param number from 0
- * @param port where clients reach it
- * @param listen the port where it listens for other members
- * @param peerUrl under which the others know it
+ * @param number counts from 0
+ * @param port the client port
+ * @param listen the peer port
+ * @param peerUrl the URL that the other members connect to
  */
 record Seat(int number, int port, int listen, String peerUrl) {
-  /** Starts members there. */
+  /** Starts a member in a slot. */
   @FunctionalInterface
   interface Start {
     /**
-     * Starts one with an empty folder; returns at once.
+     * Starts a member with an empty folder. Returns at once.
      *
      * @param cluster all members, as in --initial-cluster
      * @param state new or existing, as in --initial-cluster-state
@@ -27,7 +27,7 @@ record Seat(int number, int port, int listen, String peerUrl) {
     return "m" + number;
   }
 
-  /** As in --initial-cluster. */
+  /** This member's entry in --initial-cluster. */
   String listed() {
     return name() + "=" + peerUrl;
   }

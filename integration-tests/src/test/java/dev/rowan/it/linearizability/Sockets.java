@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Which process made a connection, as Linux tells it in {@code /proc}. */
+/** Finds the process that opened a connection, using Linux's {@code /proc}. */
 final class Sockets {
-  /** The tables change while they are read, and may then lack a line. */
+  /** A table may change during a read, and the read may then miss a line. */
   private static final int ATTEMPTS = 3;
 
   private static final int LOCAL = 1;
@@ -21,7 +21,7 @@ final class Sockets {
 
   private Sockets() {}
 
-  /** The other end of an accepted connection, as the name of a process' file; nothing if gone. */
+  /** Returns the client's socket as it is named in {@code /proc/PID/fd}; empty if it is closed. */
   static Optional<String> otherEnd(Socket accepted) {
     String local = ":%04X".formatted(accepted.getPort());
     String remote = ":%04X".formatted(accepted.getLocalPort());
@@ -29,7 +29,7 @@ final class Sockets {
       for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
         Optional<String> found =
             lines(Path.of(table))
-                // Thousands that are long closed are listed too, and seldom need to be taken apart.
+                // The table also lists thousands of closed sockets. Skip them before parsing.
                 .filter(line -> line.contains(local) && line.contains(remote))
                 .map(line -> line.strip().split("\\s+"))
                 .filter(line -> line[LOCAL].endsWith(local) && line[REMOTE].endsWith(remote))
@@ -66,7 +66,7 @@ final class Sockets {
     try {
       return Files.readSymbolicLink(file).toString().equals(name);
     } catch (IOException e) {
-      // It was closed meanwhile.
+      // The file was closed meanwhile.
       return false;
     }
   }

@@ -10,8 +10,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * A history as a right server makes it, to be spoilt by tests. Each step says when it was asked and
- * when answered; the order of the steps is the one order. Not thread-safe.
+ * Builds the run of a correct server step by step, so that tests can corrupt it. Each step gives
+ * the times of its request and response. The order of the steps is the total order. Not
+ * thread-safe.
  */
 final class Story {
   final NavigableMap<Long, List<Event>> transactions = new TreeMap<>();
@@ -23,39 +24,39 @@ final class Story {
     return Log.of(transactions);
   }
 
-  /** What happened at a revision. */
+  /** The events of a revision. */
   List<Event> events(long revision) {
     return Objects.requireNonNull(transactions.get(revision));
   }
 
-  /** Only the first event of a revision remains. */
+  /** Drops all events of a revision except the first. */
   void halve(long revision) {
     transactions.put(revision, events(revision).subList(0, 1));
   }
 
-  /** The next operation in order; returns its answer. */
+  /** Applies a request, records its response, and returns the response. */
   Message does(Message request, long invoked, long returned) {
     Message response = happens(request);
     tells(request, invoked, returned, response);
     return response;
   }
 
-  /** A client is told this, whatever is true. */
+  /** Records a response, which need not be correct. Applies nothing. */
   void tells(Message request, long invoked, long returned, Message response) {
     add(request, invoked, returned, new Operation.Answered(response));
   }
 
-  /** A client is told an error. */
+  /** Records a rejection. */
   void rejects(Message request, long invoked, long returned, Status.Code code, String text) {
     add(request, invoked, returned, new Operation.Rejected(code, text));
   }
 
-  /** A client is not told whether it happened. */
+  /** Records a request of unknown outcome. */
   void leavesOpen(Message request, long invoked) {
     add(request, invoked, Long.MAX_VALUE, new Operation.Open("UNAVAILABLE"));
   }
 
-  /** It happens now, without anybody's being told. */
+  /** Applies a request without recording an operation. */
   Message happens(Message request) {
     Log log = log();
     Model.Result result = Model.apply(request, log, log.last());
@@ -65,7 +66,7 @@ final class Story {
     return result.response();
   }
 
-  /** A serializable read is answered from an older state. */
+  /** Records a read that was served from an older state. */
   void readsAt(long revision, Message request, long invoked, long returned) {
     tells(request, invoked, returned, Model.apply(request, log(), revision).response());
   }

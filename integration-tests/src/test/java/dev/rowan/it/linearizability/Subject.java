@@ -3,9 +3,9 @@ package dev.rowan.it.linearizability;
 import java.util.List;
 
 /**
- * What is tested: instances that serve one store, which is empty, and what can happen to them.
+ * The system under test: instances that serve one initially empty store, and the possible faults.
  *
- * @param stop ends all of its processes
+ * @param stop stops all processes
  */
 record Subject(List<Instance> instances, List<Fault> faults, Runnable stop)
     implements AutoCloseable {

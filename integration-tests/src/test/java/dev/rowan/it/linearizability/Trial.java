@@ -20,25 +20,27 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One history: clients, watchers and faults for a while, then an end at which everything must have
- * become right. What it was is judged by {@link Verdict}. Used once, by one thread.
+ * One random run. Clients, watchers and faults run for a while, and then all instances must
+ * recover. {@link Verdict} checks the recorded operations. Single use, not thread-safe.
  */
 final class Trial {
   private static final int CALLERS = 9;
 
-  /** Random watchers in a trial; each keeps all that it was told. */
+  /** The maximum number of watchers in a run. Each keeps all its responses in memory. */
   private static final int WATCHES_MAX = 60;
 
   private static final int RESPONSES_MAX = 3000;
   private static final Duration SETTLED_MAX = Duration.ofSeconds(60);
 
-  /** So much later at most enough has happened to be judged. */
+  /** The longest extension of a run that has too few responses or faults. */
   private static final Duration THROUGH_MAX = Duration.ofMinutes(5);
 
-  /** Fewer answers, for each second asked for, prove nothing: a slow machine takes longer. */
+  /**
+   * A run needs this many responses per second of its nominal duration. A slow machine runs longer.
+   */
   private static final int ANSWERS_PER_SECOND_MIN = 5;
 
-  /** Revisions that stay when the history is compacted. */
+  /** The maximum number of revisions that a compaction retains. */
   private static final int KEPT_REVISIONS_MAX = 3000;
 
   private static final WatchCreateRequest EVERYTHING =
@@ -56,13 +58,13 @@ final class Trial {
   private final List<Watch> watches = new ArrayList<>();
   private final List<Future<?>> watching = new ArrayList<>();
 
-  /** What didn't happen often enough to be judged. */
+  /** Findings about too few responses or faults. */
   private final List<String> lacking = new ArrayList<>();
 
   /**
-   * A trial that has not begun.
+   * Prepares a run.
    *
-   * @param compacting whether the history is compacted now and then
+   * @param compacting whether to compact the store at random times
    */
   Trial(Subject subject, SplittableRandom random, boolean compacting) {
     this.subject = subject;
@@ -71,10 +73,10 @@ final class Trial {
   }
 
   /**
-   * Runs it to its end; returns what is wrong.
+   * Executes the run, and returns the findings.
    *
-   * @param time so long at least
-   * @param eachFault whether each fault is to happen once at least
+   * @param time the minimum duration
+   * @param eachFault whether each fault must occur at least once
    */
   List<String> run(Duration time, boolean eachFault)
       throws InterruptedException, ExecutionException {
@@ -92,7 +94,7 @@ final class Trial {
     return findings;
   }
 
-  /** Whether what happened so far is worth a judgement. */
+  /** Whether the run has had enough responses and faults for a meaningful check. */
   private boolean isEnough(Duration time, boolean eachFault, Trouble trouble) {
     long answered =
         journal.operations().stream().filter(one -> one.outcome() instanceof Answered).count();
@@ -125,14 +127,14 @@ final class Trial {
     stop.countDown();
     System.out.println(faults.get() + " faults");
     if (!isEnough(time, eachFault, trouble)) {
-      lacking.add("too few answers, or not all faults, in " + took);
+      lacking.add("too few responses or faults in " + took);
     }
     for (Future<?> one : calling) {
       one.get();
     }
   }
 
-  /** All that clients did, for a look at what was wrong. */
+  /** The recorded operations, for diagnosing a failure. */
   List<Operation> operations() {
     return journal.operations();
   }
@@ -191,8 +193,8 @@ final class Trial {
   }
 
   /**
-   * When all is well again, each instance writes, which ends what it still had to do, and reads
-   * all; every watcher must come to the last of these revisions.
+   * After the last fault, each instance writes one key, which flushes its pending work. Each then
+   * reads all keys. Every watcher must reach the last of these revisions.
    */
   private void end() throws InterruptedException, ExecutionException {
     try (Caller caller = caller("end")) {
@@ -214,7 +216,7 @@ final class Trial {
     Optional<Message> answer = caller.ask(instance, request);
     while (answer.isEmpty()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError(subject.instances().get(instance) + " does not recover");
+        throw new AssertionError(subject.instances().get(instance) + " did not recover");
       }
       answer = caller.ask(instance, request);
     }
@@ -243,7 +245,7 @@ final class Trial {
     findings.addAll(LastHashes.check(subject, journal.revision()));
     for (Instance instance : subject.instances()) {
       if (!instance.isAlive()) {
-        findings.add(instance + " has ended by itself");
+        findings.add(instance + " exited unexpectedly");
       }
     }
     return findings;

@@ -12,18 +12,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes one fault after the other, each for a while: all of them in an order by chance, then again
- * in another. Waits during each until those answer whom it doesn't harm, and after each until every
- * instance answers again by itself. One thread's.
+ * Injects faults one at a time, in rounds. Each round has all faults in random order. During a
+ * fault, the unaffected instances must respond. After it, every instance must recover by itself.
+ * Not thread-safe.
  */
 final class Trouble {
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
   private static final long HOLD_MILLIS_MAX = 4000;
 
-  /** The first time, so that all have their turn soon. */
+  /** Faults are shorter in the first round, so that all of them occur early. */
   private static final long FIRST_HOLD_MILLIS_MAX = 1500;
 
-  /** Now and then a fault outlasts what a server waits for (7 s). */
+  /** Some faults outlast the server's request timeout (7 s). */
   private static final long LONG_HOLD_MILLIS = 9000;
 
   private final Subject subject;
@@ -35,7 +35,7 @@ final class Trouble {
     this.random = random;
   }
 
-  /** Goes on until told to stop; then everything is right again. Returns how many there were. */
+  /** Injects faults until the latch opens, and leaves none active. Returns the number of faults. */
   int run(CountDownLatch stop) throws InterruptedException {
     int count = 0;
     List<Fault> next = new ArrayList<>();

@@ -12,14 +12,18 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Both judgements of a history: of the answers, and of what watchers saw. */
+/**
+ * Runs both checks on a run: {@link Linearizability} on the responses, and {@link WatchRules} on
+ * the events.
+ */
 final class Verdict {
   private Verdict() {}
 
   /**
-   * Returns what is wrong.
+   * Returns the findings.
    *
-   * @param records that of the log first; all of its revisions must be in those that see everything
+   * @param records the log's watcher first; the watchers of all keys must together cover every
+   *     revision
    */
   static List<String> of(Journal journal, List<WatchRecord> records) {
     List<Operation> operations = journal.operations();
@@ -35,7 +39,7 @@ final class Verdict {
     return findings;
   }
 
-  /** Of every revision what the first record has of it. */
+  /** Takes each revision's events from the first record that has them. */
   private static NavigableMap<Long, List<Event>> transactions(List<WatchRecord> records) {
     NavigableMap<Long, List<Event>> all = new TreeMap<>();
     for (WatchRecord record : records) {
@@ -79,7 +83,7 @@ final class Verdict {
             .filter(arrival -> arrival.response().getFragment())
             .count();
     System.out.printf(
-        "%d operations (%d answered, %d unknown), %d revisions, %d watch streams, %d events,"
+        "%d operations (%d succeeded, %d unknown), %d revisions, %d watch streams, %d events,"
             + " %d fragments%n",
         operations.size(), answered, unknown, log.last(), records.size(), events, fragments);
   }

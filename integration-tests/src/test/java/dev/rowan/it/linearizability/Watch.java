@@ -15,10 +15,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A watcher that goes on behind the last revision that it knows to be complete, at another instance
- * by chance, whenever its stream breaks, as etcd's clients do; where that is compacted, it goes on
- * behind the compaction. Each stream is a record of its own. Runs on one thread; another tells it
- * to finish.
+ * A watcher that resumes as etcd's clients do. When its stream breaks, it reconnects to a random
+ * instance and continues after the last complete revision. If that revision is compacted, it
+ * continues at the compact revision. Each stream has its own record. Runs on one thread, and
+ * another thread calls {@link #finish}.
  */
 final class Watch implements Runnable {
   private static final Duration POLL = Duration.ofMillis(100);
@@ -43,10 +43,10 @@ final class Watch implements Runnable {
   private volatile long deadlineNanos;
 
   /**
-   * A watcher that is not started yet.
+   * Creates a watcher. {@link #run} starts it.
    *
-   * @param instance where it begins
-   * @param responsesMax after so many it leaves
+   * @param instance the instance of the first stream
+   * @param responsesMax the watcher stops after this many responses
    */
   Watch(
       String name,
@@ -61,7 +61,7 @@ final class Watch implements Runnable {
     this.random = random;
     this.request = request;
     this.responsesMax = responsesMax;
-    // The server sends it no events before its start, and no progress until the store is there.
+    // The server sends no events before the start revision, and no progress until it reaches it.
     complete = Math.max(0, request.getStartRevision() - 1);
   }
 
@@ -73,19 +73,19 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Asks it to end as soon as it is complete to this revision. */
+  /** Makes the watcher stop once it has received everything up to this revision. */
   void finish(long revision) {
     last = revision;
     deadlineNanos = System.nanoTime() + FINISH_MAX.toNanos();
     finishing.countDown();
   }
 
-  /** What its streams brought; for after its end. */
+  /** The record of each stream. Call after {@link #run} has returned. */
   List<WatchRecord> records() {
     return records;
   }
 
-  /** What went wrong that is not in the records; for after its end. */
+  /** Findings that the records don't show. Call after {@link #run} has returned. */
   List<String> findings() {
     return findings;
   }
@@ -109,7 +109,7 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Takes what comes until the stream or the watcher ends. */
+  /** Reads responses until the stream ends or the watcher stops. */
   private void follow(WatchSession session, List<Arrival> arrivals) {
     while (!over) {
       boolean asked = finishing.getCount() == 0;
@@ -142,7 +142,7 @@ final class Watch implements Runnable {
       over = complete >= last;
       if (!over && System.nanoTime() - deadlineNanos > 0) {
         findings.add(
-            "%s is complete to %d only, not to %d: %s"
+            "%s reached only revision %d; expected %d: %s"
                 .formatted(name, complete, last, records.getLast()));
         over = true;
       }
@@ -170,7 +170,7 @@ final class Watch implements Runnable {
     }
   }
 
-  /** As clients see it: what is unavailable is tried again. */
+  /** Adds a finding unless a client would retry after this status. */
   private void ended(Status status) {
     String text = String.valueOf(status.getDescription());
     boolean broken =

@@ -7,26 +7,26 @@ import dev.rowan.proto.mvccpb.Event;
 import java.util.List;
 
 /**
- * One watcher on a stream of its own, from its request to the stream's end.
+ * The request and all responses of one watcher, which has its own stream.
  *
- * @param name for the one who reads a finding
+ * @param name identifies the watcher in findings
  */
 record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arrivals) {
   /**
    * A response.
    *
-   * @param time when it was there, in {@link System#nanoTime}
+   * @param time when the response arrived, in {@link System#nanoTime}
    */
   record Arrival(long time, WatchResponse response) {}
 
-  /** Whether it is told of every event there is. */
+  /** Whether the watcher must receive every event of the store. */
   boolean seesAll() {
     return request.getFiltersCount() == 0
         && request.getKey().equals(ByteString.copyFrom(new byte[1]))
         && request.getRangeEnd().equals(request.getKey());
   }
 
-  /** Whether it is to be told of an event. */
+  /** Whether the watcher must receive this event. */
   boolean sees(Event event) {
     WatchCreateRequest.FilterType filter =
         event.getType() == Event.EventType.PUT
@@ -36,7 +36,7 @@ record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arriva
         && Keys.contain(request.getKey(), request.getRangeEnd(), event.getKv().getKey());
   }
 
-  /** What it was told of the store's revision, and when. */
+  /** The revisions that the watcher received, and when. */
   List<Sighting> sightings() {
     return arrivals.stream()
         .map(arrival -> Sighting.of(arrival.time(), seen(arrival.response()), name))

@@ -9,10 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges what one watcher got against the log: every event of its range from its start on, in
- * order, once, the events of a revision in one response (or one sequence of fragments), each with
- * the right previous value, and no promise of progress ahead of its events. Used once, by one
- * thread.
+ * Checks one watcher's responses against the log. Single use, not thread-safe.
+ *
+ * <ul>
+ *   <li>Every event in the range arrives once and in order, from the start revision on.
+ *   <li>The events of a revision arrive in one response, or in one sequence of fragments.
+ *   <li>Each event has the right previous value.
+ *   <li>A progress notification never overtakes the events that it covers.
+ * </ul>
  *
  * <pre>
  * log       5: a=1    6: a=2 b=2    7: b deleted
@@ -23,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class WatchRules {
-  /** In place of a watcher's id, in progress that was asked for. */
+  /** The watch id in a response to a progress request. */
   private static final long OF_THE_STREAM = -1;
 
   private final WatchRecord record;
@@ -43,9 +47,9 @@ final class WatchRules {
   }
 
   /**
-   * Returns what is wrong with what a watcher got; nothing if it is right.
+   * Returns the findings for one watcher; empty if its responses are correct.
    *
-   * @param compacted the highest revision that somebody asked to compact; 0 for none
+   * @param compacted the highest revision in any compaction request; 0 for none
    */
   static List<String> judge(WatchRecord record, Log log, long compacted) {
     WatchRules rules = new WatchRules(record, log, compacted);
@@ -57,7 +61,7 @@ final class WatchRules {
 
   private void take(WatchResponse response) {
     if (ended) {
-      found("something came after its end", response);
+      found("response after the cancellation", response);
     } else if (response.getCreated()) {
       create(response);
     } else if (!created) {
@@ -71,16 +75,19 @@ final class WatchRules {
     }
   }
 
-  /** Asked-for progress may overtake it, and then says nothing of this watcher (W-15). */
+  /**
+   * Requested progress may overtake the created response. It then doesn't cover this watcher
+   * (W-15).
+   */
   private void beforeCreated(WatchResponse response) {
     if (response.getWatchId() != OF_THE_STREAM || response.getEventsCount() > 0) {
-      found("something came before it was created", response);
+      found("response before the watcher was created", response);
     }
   }
 
   private void create(WatchResponse response) {
     if (created || response.getCanceled()) {
-      found("not created as asked", response);
+      found("creation was rejected or repeated", response);
     }
     created = true;
     if (next == 0) {
@@ -95,11 +102,11 @@ final class WatchRules {
     }
   }
 
-  /** All up to the header's revision must have come. */
+  /** All events up to the header's revision must have arrived. */
   private void progress(WatchResponse response) {
     long revision = response.getHeader().getRevision();
     if (revision > log.last()) {
-      found("progress to a revision that never was", response);
+      found("progress to a revision that is not in the log", response);
       return;
     }
     for (; next <= revision; next++) {
@@ -111,7 +118,7 @@ final class WatchRules {
 
   private void events(WatchResponse response) {
     if (response.getFragment() && !record.request().getFragment()) {
-      found("a fragment that was not asked for", response);
+      found("unrequested fragment", response);
     }
     fragments.addAll(response.getEventsList());
     if (response.getFragment()) {
@@ -136,7 +143,7 @@ final class WatchRules {
 
   private void transaction(long revision, List<Event> events) {
     if (!log.has(revision)) {
-      found("revision " + revision + " never was", events);
+      found("revision " + revision + " is not in the log", events);
       return;
     }
     if (revision < next) {
@@ -151,17 +158,19 @@ final class WatchRules {
     next = revision + 1;
     List<Event> expected = expected(revision);
     if (!equal(expected, events)) {
-      found("revision " + revision + " came otherwise than " + expected, events);
+      found("revision " + revision + " has wrong events; expected " + expected, events);
     }
   }
 
-  /** A response that goes back is a repetition, or the rest of a torn transaction. */
+  /** Describes an old revision. It is a duplicate, or the rest of a torn transaction. */
   private String backward(long revision, List<Event> events) {
     if (revision < record.request().getStartRevision()) {
       return "revision " + revision + " is before the start";
     }
     boolean whole = equal(expected(revision), events);
-    return "revision " + revision + (whole ? " came twice or late" : " was torn, or came twice");
+    return "revision "
+        + revision
+        + (whole ? " arrived twice or late" : " was torn, or arrived twice");
   }
 
   private List<Event> expected(long revision) {
@@ -181,7 +190,7 @@ final class WatchRules {
         : event;
   }
 
-  /** Previous values that were compacted need not be there (W-8). */
+  /** A compacted previous value may be missing (W-8). */
   private boolean equal(List<Event> expected, List<Event> events) {
     if (expected.equals(events)) {
       return true;

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Each way in which a watcher can be told wrong is found, and nothing else is. */
+/** The checker finds each kind of wrong watch response, and accepts correct ones. */
 final class WatchRulesTest {
   private final Story story = new Story();
   private final List<Arrival> arrivals = new ArrayList<>();
@@ -154,7 +154,7 @@ final class WatchRulesTest {
 
     arrivals.set(0, new Arrival(0, at(5).build()));
     arrivals.removeLast();
-    assertFound(all(), "before it was created");
+    assertFound(all(), "before the watcher was created");
   }
 
   @Test
@@ -162,7 +162,7 @@ final class WatchRulesTest {
     isCreatedAt(5);
     comes(at(9));
 
-    assertFound(all(), "progress to a revision that never was");
+    assertFound(all(), "progress to a revision that is not in the log");
   }
 
   @Test
@@ -171,7 +171,7 @@ final class WatchRulesTest {
     comes(2);
     comes(2);
 
-    assertFound(all(), "revision 2 came twice");
+    assertFound(all(), "revision 2 arrived twice");
   }
 
   @Test
@@ -180,7 +180,7 @@ final class WatchRulesTest {
     comes(4);
     comes(3);
 
-    assertThat(findings(all())).hasSize(2).last().asString().contains("came twice or late");
+    assertThat(findings(all())).hasSize(2).last().asString().contains("arrived twice or late");
   }
 
   @Test
@@ -188,7 +188,7 @@ final class WatchRulesTest {
     isCreatedAt(2);
     comes(at(3).addEvents(event(3, 1)).addEvents(event(3, 0)));
 
-    assertFound(all(), "revision 3 came otherwise");
+    assertFound(all(), "revision 3 has wrong events");
   }
 
   @Test
@@ -199,7 +199,7 @@ final class WatchRulesTest {
 
     assertThat(findings(all()))
         .satisfiesExactly(
-            first -> assertThat(first).contains("revision 3 came otherwise"),
+            first -> assertThat(first).contains("revision 3 has wrong events"),
             second -> assertThat(second).contains("revision 3 was torn"));
   }
 
@@ -210,7 +210,7 @@ final class WatchRulesTest {
     comes(at(3).addEvents(event(3, 1)));
 
     assertThat(findings(all().setFragment(true))).isEmpty();
-    assertFound(all(), "a fragment that was not asked for");
+    assertFound(all(), "unrequested fragment");
   }
 
   @Test
@@ -219,19 +219,19 @@ final class WatchRulesTest {
     Event right = event(5, 0).toBuilder().setPrevKv(event(3, 0).getKv()).build();
     comes(at(5).addEvents(right));
     assertThat(findings(all().setPrevKv(true))).isEmpty();
-    assertFound(all(), "revision 5 came otherwise");
+    assertFound(all(), "revision 5 has wrong events");
 
     Event wrong = right.toBuilder().setPrevKv(event(2, 0).getKv()).build();
     arrivals.removeLast();
     comes(at(5).addEvents(wrong));
-    assertFound(all().setPrevKv(true), "revision 5 came otherwise");
+    assertFound(all().setPrevKv(true), "revision 5 has wrong events");
   }
 
   @Test
   void previousValueMayLackOnlyWhereItIsCompacted() {
     isCreatedAt(4);
     comes(5);
-    assertFound(all().setPrevKv(true), "revision 5 came otherwise");
+    assertFound(all().setPrevKv(true), "revision 5 has wrong events");
 
     story.compacted = 5;
     assertThat(findings(all().setPrevKv(true))).isEmpty();
@@ -246,7 +246,7 @@ final class WatchRulesTest {
           .getKvBuilder()
           .setField(wrong.getKv().getDescriptorForType().findFieldByName(field), 77L);
       comes(at(5).addEvents(wrong));
-      assertFound(all(), "revision 5 came otherwise");
+      assertFound(all(), "revision 5 has wrong events");
       arrivals.removeLast();
     }
   }
@@ -258,7 +258,7 @@ final class WatchRulesTest {
     never.getKvBuilder().setModRevision(6).setValue(bytes("9"));
     comes(at(6).addEvents(never));
 
-    assertFound(all(), "revision 6 never was");
+    assertFound(all(), "revision 6 is not in the log");
   }
 
   @Test
@@ -291,13 +291,13 @@ final class WatchRulesTest {
   @Test
   void eventBeforeCreatedOrAfterTheEndIsFound() {
     comes(2);
-    assertFound(all().setStartRevision(2), "before it was created");
+    assertFound(all().setStartRevision(2), "before the watcher was created");
 
     arrivals.clear();
     isCreatedAt(1);
     comes(at(0).setCanceled(true).setCompactRevision(4));
     comes(2);
     story.compacted = 4;
-    assertFound(all().setStartRevision(2), "after its end");
+    assertFound(all().setStartRevision(2), "after the cancellation");
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Concurrent clients of several instances while these fail: what they were told, and what watchers
- * saw, held against one order of all writes. It knows ports and faults only, so it judges any
- * server of etcd's API.
+ * Runs concurrent clients against several instances while faults occur. Checks their responses and
+ * all watch events against one total order of the writes. The checks use only etcd's API, so they
+ * work for any server that implements it.
  */
 @NullMarked
 package dev.rowan.it.linearizability;

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** One member of three is left. */
+/** Calls to the only surviving member of three. */
 final class LeaderlessScripts {
   private static final int SURVIVOR = 1;
 
@@ -56,7 +56,7 @@ final class LeaderlessScripts {
       trio.note(
           "members",
           () -> trio.client(SURVIVOR).cluster().memberList(MemberListRequest.getDefaultInstance()));
-      // Both wait until their time is over.
+      // Both calls block until they time out, so they run in parallel.
       CompletableFuture<PutResponse> put =
           CompletableFuture.supplyAsync(
               () -> trio.client(SURVIVOR).kv().put(Requests.put("a", "").build()));

@@ -28,7 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** A learner: added, started, rejecting, promoted, removed. */
+/** Adds and starts a learner, records which calls it rejects, then promotes and removes it. */
 final class LearnerScripts {
   private static final int LEADER = 0;
   private static final int FOLLOWER = 1;

@@ -13,16 +13,16 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A lease that is granted at one member, and used at the others. */
+/** Grants a lease at one member, and uses it at the others. */
 final class LeaseScripts {
   private static final long LEASE = 77;
   private static final long SHORT = 78;
   private static final long TTL_SECONDS = 1000;
 
-  /** A lease of so many seconds is not over yet when what was granted has been asked for. */
+  /** A lease with more than this TTL left counts as just granted. */
   private static final long FRESH_SECONDS = 900;
 
-  /** Time for a put on a busy machine, and more than the shortest lease. */
+  /** Long enough for a put on a busy machine, and above the minimum TTL. */
   private static final long SHORT_TTL_SECONDS = 10;
 
   private LeaseScripts() {}
@@ -85,7 +85,7 @@ final class LeaseScripts {
     }
   }
 
-  /** Each member's watchers see the deletion when its time is over. */
+  /** Each member's watchers see the deletion when the lease expires. */
   static void ended(Trio trio) {
     List<WatchSession> watches = new ArrayList<>();
     for (int i = 0; i < trio.size(); i++) {

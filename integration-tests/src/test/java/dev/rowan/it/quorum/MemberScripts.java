@@ -28,8 +28,8 @@ final class MemberScripts {
   private MemberScripts() {}
 
   /**
-   * Removes a member, once the others are healthy: on a busy machine one may be heard of late. If
-   * an answer was lost, the next attempt finds the member gone.
+   * Removes a member. Retries while the cluster is unavailable, because a heartbeat may be late on
+   * a busy machine. If a response was lost, the retry finds the member already removed.
    */
   static List<Member> remove(Trio trio, int at, long id) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
@@ -93,7 +93,10 @@ final class MemberScripts {
     return trio.status(LEADER).getHeader().getMemberId();
   }
 
-  /** etcd takes no member in the first seconds after its start, in which it is unhealthy. */
+  /**
+   * Adds a member. Retries while etcd reports an unhealthy cluster, as it does for some seconds
+   * after its start.
+   */
   static MemberAddResponse add(Trio trio, int at, MemberAddRequest request) {
     MemberAddResponse[] added = new MemberAddResponse[1];
     trio.until(() -> {
@@ -192,7 +195,7 @@ final class MemberScripts {
     }
   }
 
-  /** Three of five may be added to, three of six not. */
+  /** With three started members, a cluster may grow to five members, but not to six. */
   static void tooFewStarted(Trio trio) {
     int[] ports = {trio.newPeer(), trio.newPeer(), trio.newPeer()};
     MemberAddResponse first = add(trio, LEADER, adding(false, ports[0]));

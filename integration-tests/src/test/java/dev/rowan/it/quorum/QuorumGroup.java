@@ -32,8 +32,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The members of one quorum as processes, and what an operator does to them. A member keeps its
- * number, name, ports and folder over its starts. Not thread-safe.
+ * The processes of one quorum, with the actions of an operator. A member keeps its number, name,
+ * ports and folder across restarts. Not thread-safe.
  */
 public final class QuorumGroup implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -53,15 +53,15 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Places for so many members, of which none runs. */
+  /** Allocates ports and folders for the members, and starts none of them. */
   public static QuorumGroup of(int members) {
     return new QuorumGroup(members);
   }
 
   /**
-   * So many members, which serve.
+   * Starts the members, and waits until they are ready.
    *
-   * @param flags that each start of a member has
+   * @param flags passed at each start of a member
    */
   public static QuorumGroup started(int members, String... flags) {
     QuorumGroup group = new QuorumGroup(members, flags);
@@ -69,7 +69,7 @@ public final class QuorumGroup implements AutoCloseable {
     return group;
   }
 
-  /** Starts all, and returns when they serve. */
+  /** Starts the initial members, and waits until they are ready. */
   public void startAll() {
     for (int i = 0; i < first; i++) {
       start(i);
@@ -85,12 +85,12 @@ public final class QuorumGroup implements AutoCloseable {
     return place;
   }
 
-  /** Where a member's data and log are: the data in the folder {@code data}. */
+  /** The folder that holds a member's log and its data folder, {@code data}. */
   public Path folder(int i) {
     return folders.get(i);
   }
 
-  /** Deletes a folder of a member that doesn't run, as an operator does. */
+  /** Deletes a folder of a stopped member, as an operator does. */
   public static void delete(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> found = Files.walk(folder)) {
@@ -101,7 +101,7 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** What all of the first members are told. */
+  /** A member's flags for the initial cluster. */
   public List<String> flags(int i) {
     return List.of(
         "--name=m" + i,
@@ -119,7 +119,7 @@ public final class QuorumGroup implements AutoCloseable {
     return "http://127.0.0.1:" + peerPorts.get(i);
   }
 
-  /** Starts a member; returns at once. */
+  /** Starts a member. Returns at once. */
   public ServerProcess start(int i, String... more) {
     List<String> all = new ArrayList<>(flags(i));
     all.add("--listen-peer-urls=" + peerUrl(i));
@@ -134,7 +134,7 @@ public final class QuorumGroup implements AutoCloseable {
     return started.process();
   }
 
-  /** A member that was started, with its newest process. */
+  /** A started member, with its latest process. */
   public Server member(int i) {
     return servers.get(i);
   }
@@ -144,7 +144,7 @@ public final class QuorumGroup implements AutoCloseable {
     servers.get(i).process().kill();
   }
 
-  /** What a member says of itself and its quorum. */
+  /** A member's Status response. */
   public StatusResponse status(int i) {
     try (Client client = servers.get(i).client()) {
       return client.maintenance().status(StatusRequest.getDefaultInstance());
@@ -156,7 +156,7 @@ public final class QuorumGroup implements AutoCloseable {
     return status(i).getHeader().getMemberId();
   }
 
-  /** Who leads, as soon as one of those that run does. */
+  /** Waits until a running member is the leader, and returns its number. */
   public int leader() {
     int[] leader = new int[1];
     await()
@@ -175,7 +175,7 @@ public final class QuorumGroup implements AutoCloseable {
     return leader[0];
   }
 
-  /** One of those that run and don't lead. */
+  /** Returns the number of a running follower. */
   public int follower() {
     int leader = leader();
     return running().stream().filter(i -> i != leader).findFirst().orElseThrow();
@@ -188,7 +188,7 @@ public final class QuorumGroup implements AutoCloseable {
         .toList();
   }
 
-  /** Writes at a member, trying until it is done. */
+  /** Puts a key through a member. Retries until the put succeeds. */
   public void put(int i, String key, String value) {
     try (Client client = servers.get(i).client()) {
       await()
@@ -198,7 +198,7 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Removes a member by another, trying until the list of members is without it. */
+  /** Removes a member through member {@code at}. Retries until the member list no longer has it. */
   public void remove(int at, long memberId) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
     change(
@@ -208,8 +208,8 @@ public final class QuorumGroup implements AutoCloseable {
   }
 
   /**
-   * Changes the members by one of them, and returns all. A change that is rejected for the moment
-   * is tried again, unless only its answer was lost.
+   * Changes the membership through member {@code at}, and returns the new member list. Retries a
+   * rejected change, unless the list shows that it took effect.
    */
   private List<Member> change(int at, Consumer<Client> request, Predicate<List<Member>> done) {
     MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
@@ -230,14 +230,16 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Adds a member by another, and starts it to join; returns its number when it serves. */
+  /**
+   * Adds a member through member {@code at}, and starts it. Returns its number when it is ready.
+   */
   public int join(int at) {
     int place = place();
     add(at, place);
     return place;
   }
 
-  /** Adds a member at the place of one that was removed, whose data is gone. */
+  /** Adds a member in the place of a removed one, whose data must have been deleted. */
   public void joinAgain(int at, int place) {
     add(at, place);
   }
@@ -266,7 +268,7 @@ public final class QuorumGroup implements AutoCloseable {
     return member.getName().isEmpty() ? "m" + place : member.getName();
   }
 
-  /** Waits until all that run hold the same, up to the revision that one has now. */
+  /** Waits until all running members have the same hash at the leader's current revision. */
   public void awaitSame() {
     long revision = status(leader()).getHeader().getRevision();
     await()
@@ -275,7 +277,7 @@ public final class QuorumGroup implements AutoCloseable {
         .until(() -> running().stream().map(i -> hash(i, revision)).distinct().count() == 1);
   }
 
-  /** The hash of all that a member holds up to a revision, with what it is compacted to. */
+  /** A member's hash up to a revision, with its compact revision. */
   private String hash(int i, long revision) {
     try (Client client = servers.get(i).client()) {
       HashKVResponse hash =

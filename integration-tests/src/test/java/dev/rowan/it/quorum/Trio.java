@@ -28,14 +28,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Three members of etcd or of Rowan, and what they answered, with names for ids and addresses: the
- * same of both, if both do the same. The leader at the start is {@code A}, and stays it on a busy
- * machine too. Not thread-safe.
+ * Three members of etcd or Rowan, and a record of their responses. The record replaces ids and
+ * addresses with names, so equal behaviour gives equal records. The initial leader is {@code A},
+ * and remains the leader even on a busy machine. Not thread-safe.
  */
 final class Trio implements AutoCloseable {
   private static final int MEMBERS = 3;
 
-  /** For what a cluster does in its own time: elections, catching up. */
+  /** Timeout for background work, such as elections and catching up. */
   private static final Duration SOON = Duration.ofSeconds(60);
 
   private static final List<String> NAMES = List.of("A", "B", "C", "D", "E", "F", "G");
@@ -46,13 +46,13 @@ final class Trio implements AutoCloseable {
   private final Map<String, String> names = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
 
-  /** Of which servers. */
+  /** The server implementation. */
   enum Kind {
     ETCD,
     ROWAN
   }
 
-  /** Starts three. */
+  /** Starts three members. */
   Trio(Kind kind) {
     this.kind = kind;
     List<Server> started =
@@ -90,7 +90,7 @@ final class Trio implements AutoCloseable {
     return servers.size() - 1;
   }
 
-  /** A place for a member that is to be added, under the next name: its peer port. */
+  /** Allocates a peer port for a future member, and assigns it the next name. */
   int newPeer() {
     int port = Ports.free();
     names.put(url(port), NAMES.get(servers.size()) + ":peer");
@@ -101,7 +101,7 @@ final class Trio implements AutoCloseable {
     return "http://127.0.0.1:" + port;
   }
 
-  /** Starts a member that was added; it joins. Returns its number, once it serves. */
+  /** Starts a member that was added. Returns its number when it is ready. */
   int join(int peerPort, List<Member> members) {
     String own = NAMES.get(servers.size());
     String cluster =
@@ -142,12 +142,12 @@ final class Trio implements AutoCloseable {
         .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
   }
 
-  /** From now on an id reads as a name. */
+  /** Replaces this id with the name in all later records. */
   void name(long id, String name) {
     names.put(Long.toUnsignedString(id), name);
   }
 
-  /** Notes down what a call gave, or with which error it failed. */
+  /** Records a call's response or its error. */
   <R extends MessageOrBuilder> void note(String what, Supplier<R> call) {
     String answer;
     try {
@@ -166,7 +166,7 @@ final class Trio implements AutoCloseable {
     return notes;
   }
 
-  /** As text, with names; members come in the order of these. */
+  /** Renders a response with names in place of ids. Members are sorted by their text. */
   String text(MessageOrBuilder answer) {
     String text =
         switch (answer) {
@@ -194,7 +194,7 @@ final class Trio implements AutoCloseable {
     return text.replaceAll("raft_term: \\d+", "raft_term: (term)");
   }
 
-  /** Waits for what a cluster comes to by itself. */
+  /** Waits until the cluster reaches a condition. */
   void until(Callable<Boolean> condition) {
     await().atMost(SOON).until(condition);
   }

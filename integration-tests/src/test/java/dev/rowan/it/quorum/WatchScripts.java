@@ -9,7 +9,7 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Watchers at every member, of what is written at every member. */
+/** Writes at each member, and watches the writes at every member. */
 final class WatchScripts {
   private WatchScripts() {}
 
@@ -43,7 +43,7 @@ final class WatchScripts {
     }
   }
 
-  /** Every member has the same, and etcd's what Rowan's have. */
+  /** All members have the same hash, and Rowan's hash equals etcd's. */
   static void hashes(Trio trio) {
     long revision = trio.client(0).kv().range(Requests.get("w").build()).getHeader().getRevision();
     for (int i = 0; i < trio.size(); i++) {

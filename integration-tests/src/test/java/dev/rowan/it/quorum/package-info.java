@@ -1,4 +1,4 @@
-/** Members of a quorum, beside etcd's. */
+/** Tests of quorum members, some of them in comparison with etcd's. */
 @NullMarked
 package dev.rowan.it.quorum;
 
