@@ -21,7 +21,7 @@ public final class AgentJar {
    * Returns the JVM flags that load the agent. Such a JVM can't use the class cache, so the flags
    * also limit compilation to keep the start fast.
    *
-   * @param dials the file of the agent's {@link dev.rowan.it.agent.Dials}
+   * @param dials the file of the agent's {@link dev.rowan.it.agent.FaultSettings}
    */
   public static List<String> flags(Path dials) {
     return List.of("-javaagent:" + Once.JAR + "=" + dials, "-XX:TieredStopAtLevel=1");

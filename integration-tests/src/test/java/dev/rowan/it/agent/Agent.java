@@ -8,12 +8,12 @@ public final class Agent {
   private Agent() {}
 
   /**
-   * Redirects clock and disk calls to {@link Disturbed}, in all classes outside the JDK.
+   * Redirects clock and disk calls to {@link FaultyCalls}, in all classes outside the JDK.
    *
-   * @param file the file of the {@link Dials}
+   * @param file the file of the {@link FaultSettings}
    */
   public static void premain(String file, Instrumentation instrumentation) {
-    Disturbed.turnedBy(Dials.open(Path.of(file)));
+    FaultyCalls.install(FaultSettings.open(Path.of(file)));
     instrumentation.addTransformer(new Redirection());
   }
 }

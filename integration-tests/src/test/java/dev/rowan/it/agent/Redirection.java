@@ -31,12 +31,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redirects clock and disk calls to {@link Disturbed}, including method references. Rewrites each
+ * Redirects clock and disk calls to {@link FaultyCalls}, including method references. Rewrites each
  * class outside the JDK as it is loaded. Calls inside the JDK and in SQLite's native code are not
  * affected.
  */
 final class Redirection implements ClassFileTransformer {
-  private static final ClassDesc DISTURBED = desc(Disturbed.class);
+  private static final ClassDesc FAULTY_CALLS = desc(FaultyCalls.class);
   private static final ClassDesc DATE = desc(Date.class);
   private static final MethodTypeDesc MILLIS = MethodTypeDesc.of(CD_long);
   private static final MethodTypeDesc NOTHING = MethodTypeDesc.of(CD_void);
@@ -48,24 +48,24 @@ final class Redirection implements ClassFileTransformer {
     }
   }
 
-  private record Instead(String name, MethodTypeDesc type) {}
+  private record Replacement(String name, MethodTypeDesc type) {}
 
   private static final Call NEW_DATE = Call.of(Date.class, "<init>", NOTHING);
 
-  private static final Map<Call, Instead> CALLS =
+  private static final Map<Call, Replacement> CALLS =
       Map.of(
           Call.of(System.class, "currentTimeMillis", MILLIS),
-          new Instead("currentTimeMillis", MILLIS),
+          new Replacement("currentTimeMillis", MILLIS),
           Call.of(Instant.class, "now", MethodTypeDesc.of(desc(Instant.class))),
-          new Instead("now", MethodTypeDesc.of(desc(Instant.class))),
+          new Replacement("now", MethodTypeDesc.of(desc(Instant.class))),
           Call.of(Clock.class, "systemUTC", MethodTypeDesc.of(desc(Clock.class))),
-          new Instead("clock", MethodTypeDesc.of(desc(Clock.class))),
+          new Replacement("clock", MethodTypeDesc.of(desc(Clock.class))),
           Call.of(Clock.class, "systemDefaultZone", MethodTypeDesc.of(desc(Clock.class))),
-          new Instead("localClock", MethodTypeDesc.of(desc(Clock.class))),
+          new Replacement("localClock", MethodTypeDesc.of(desc(Clock.class))),
           Call.of(FileChannel.class, "force", MethodTypeDesc.of(CD_void, CD_boolean)),
-          new Instead("force", MethodTypeDesc.of(CD_void, desc(FileChannel.class), CD_boolean)),
+          new Replacement("force", MethodTypeDesc.of(CD_void, desc(FileChannel.class), CD_boolean)),
           Call.of(Connection.class, "commit", NOTHING),
-          new Instead("commit", MethodTypeDesc.of(CD_void, desc(Connection.class))));
+          new Replacement("commit", MethodTypeDesc.of(CD_void, desc(Connection.class))));
 
   private static ClassDesc desc(Class<?> type) {
     return ClassDesc.ofDescriptor(type.descriptorString());
@@ -83,7 +83,7 @@ final class Redirection implements ClassFileTransformer {
     }
     ClassFile format = ClassFile.of();
     ClassModel model = format.parse(bytes);
-    if (entries(model).noneMatch(Redirection::concerned)) {
+    if (entries(model).noneMatch(Redirection::isRedirected)) {
       return null;
     }
     return format.transformClass(
@@ -96,7 +96,7 @@ final class Redirection implements ClassFileTransformer {
     return entries.build();
   }
 
-  private static boolean concerned(PoolEntry entry) {
+  private static boolean isRedirected(PoolEntry entry) {
     if (!(entry instanceof MemberRefEntry member) || !member.type().stringValue().startsWith("(")) {
       return false;
     }
@@ -114,11 +114,11 @@ final class Redirection implements ClassFileTransformer {
         Call call =
             new Call(
                 invoke.owner().asInternalName(), invoke.name().stringValue(), invoke.typeSymbol());
-        Instead instead = CALLS.get(call);
-        if (instead != null) {
-          code.invokestatic(DISTURBED, instead.name(), instead.type());
+        Replacement replacement = CALLS.get(call);
+        if (replacement != null) {
+          code.invokestatic(FAULTY_CALLS, replacement.name(), replacement.type());
         } else if (call.equals(NEW_DATE)) {
-          code.invokestatic(DISTURBED, "currentTimeMillis", MILLIS)
+          code.invokestatic(FAULTY_CALLS, "currentTimeMillis", MILLIS)
               .invokespecial(DATE, "<init>", MethodTypeDesc.of(CD_void, CD_long));
         } else {
           code.with(invoke);
@@ -149,10 +149,13 @@ final class Redirection implements ClassFileTransformer {
             owner.substring(1, owner.length() - 1),
             handle.methodName(),
             MethodTypeDesc.ofDescriptor(handle.lookupDescriptor()));
-    Instead instead = CALLS.get(call);
-    return instead == null
+    Replacement replacement = CALLS.get(call);
+    return replacement == null
         ? argument
         : MethodHandleDesc.ofMethod(
-            DirectMethodHandleDesc.Kind.STATIC, DISTURBED, instead.name(), instead.type());
+            DirectMethodHandleDesc.Kind.STATIC,
+            FAULTY_CALLS,
+            replacement.name(),
+            replacement.type());
   }
 }

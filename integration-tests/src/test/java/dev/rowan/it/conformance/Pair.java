@@ -11,7 +11,7 @@ public final class Pair implements AutoCloseable {
   /** The largest difference in revisions that {@link #align} makes up. A larger one is an error. */
   private static final int ALIGN_PUTS_MAX = 5000;
 
-  private static final String ETCDS_DEFECT = "range failed to find revision pair";
+  private static final String ETCD_BUG_MESSAGE = "range failed to find revision pair";
 
   private final TestedStore etcd;
   private final TestedStore subject;
@@ -51,7 +51,7 @@ public final class Pair implements AutoCloseable {
    * deletes it.
    */
   public boolean etcdFailed() {
-    return etcd.server().process().log().contains(ETCDS_DEFECT);
+    return etcd.server().process().log().contains(ETCD_BUG_MESSAGE);
   }
 
   /** Opens a side for requests in lockstep. The caller closes it. */

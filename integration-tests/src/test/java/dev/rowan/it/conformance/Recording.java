@@ -25,8 +25,8 @@ public final class Recording {
    */
   public static Optional<String> difference(String name, Transcript answers) {
     try {
-      Transcript right = Transcript.parse(Files.readString(file(name)));
-      Optional<String> difference = right.difference("this server", answers.shortened());
+      Transcript expected = Transcript.parse(Files.readString(file(name)));
+      Optional<String> difference = expected.difference("this server", answers.shortened());
       if (difference.isPresent()) {
         Files.createDirectories(DIFFERENT);
         Files.writeString(DIFFERENT.resolve(file(name).getFileName()), answers.toString());

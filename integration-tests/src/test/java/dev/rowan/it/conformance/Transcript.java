@@ -101,11 +101,11 @@ public final class Transcript {
    */
   public Optional<String> difference(String name, Transcript actual) {
     for (int i = 0; i < Math.max(size(), actual.size()); i++) {
-      Step right = i < size() ? step(i) : new Step("(no step)", "");
+      Step expected = i < size() ? step(i) : new Step("(no step)", "");
       Step other = i < actual.size() ? actual.step(i) : new Step("(no step)", "");
-      if (!right.equals(other)) {
+      if (!expected.equals(other)) {
         return Optional.of(
-            before(i) + "step %d of etcd: %s\n%s: %s".formatted(i + 1, right, name, other));
+            before(i) + "step %d of etcd: %s\n%s: %s".formatted(i + 1, expected, name, other));
       }
     }
     return Optional.empty();

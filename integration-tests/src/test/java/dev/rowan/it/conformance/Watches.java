@@ -31,7 +31,7 @@ public final class Watches implements AutoCloseable {
   private final WatchSession session;
   private final Side side;
   private final Set<Long> live = new HashSet<>();
-  private final Map<Long, List<String>> history = new HashMap<>();
+  private final Map<Long, List<String>> kept = new HashMap<>();
   private final Map<Long, Long> lastRevision = new HashMap<>();
   private long startRevisionMax;
   private boolean settled;
@@ -149,7 +149,7 @@ public final class Watches implements AutoCloseable {
 
   /** Records the responses that were kept for each watcher. */
   public void report() {
-    history.entrySet().stream()
+    kept.entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
         .forEach(watcher ->
             side.note("watcher " + watcher.getKey(), String.join("\n", watcher.getValue())));
@@ -210,7 +210,7 @@ public final class Watches implements AutoCloseable {
       return;
     }
     long watchId = response.getWatchId();
-    List<String> lines = history.computeIfAbsent(watchId, id -> new ArrayList<>());
+    List<String> lines = kept.computeIfAbsent(watchId, id -> new ArrayList<>());
     if (response.getCreated() && !response.getCanceled()) {
       live.add(watchId);
     }

@@ -63,7 +63,7 @@ final class Audit {
       assertThat(transaction.revision()).as("the next revision").isEqualTo(next++);
       Write write = acknowledged.remove(transaction.revision());
       if (write == null) {
-        write = explain(transaction, unknown, unknownDeletions, rejected);
+        write = matchUnknownWrite(transaction, unknown, unknownDeletions, rejected);
       }
       assertThat(transaction.effects())
           .as("revision " + transaction.revision())
@@ -87,7 +87,7 @@ final class Audit {
    * Finds the write of unknown outcome that produced a transaction. Each write matches at most
    * once.
    */
-  private static Write explain(
+  private static Write matchUnknownWrite(
       Transaction transaction,
       Map<ByteString, Write> unknown,
       List<ByteString> unknownDeletions,

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
  * revisions must exit before a client sees a reused revision.
  */
 abstract class BackwardsContract {
-  private static final Duration BACK_MAX = Duration.ofSeconds(30);
+  private static final Duration RECONNECT_MAX = Duration.ofSeconds(30);
 
   /** More writes than the restore lost. */
-  private static final int WRITTEN_ON = 20;
+  private static final int NEW_WRITES = 20;
 
   /** Starts a durable database server. */
   abstract DatabaseServer startDatabase();
@@ -49,28 +49,29 @@ abstract class BackwardsContract {
         database.kill();
         database.backUp();
         database.startAgain();
-        awaitBack(onWriter);
-        awaitBack(onReader);
+        awaitReconnected(onWriter);
+        awaitReconnected(onReader);
         long lost = put(onWriter, "lost");
-        try (Follower follower = Follower.from(reader, lost)) {
-          follower.awaitRevision(lost);
+        try (ResumingWatcher watcher = ResumingWatcher.from(reader, lost)) {
+          watcher.awaitRevision(lost);
           List<Server> known = List.of(writer, reader);
           known.forEach(server -> server.process().suspend());
-          goBack(database);
+          restoreBackup(database);
           try (Server other = Rowan.over(endpoint)) {
-            writeOn(other, lost);
+            writePastLostRevision(other, lost);
             Future<PutResponse> written = stub(onWriter).put(Requests.put("k", "late").build());
             Future<RangeResponse> read = stub(onReader).range(Requests.get("k").build());
             known.forEach(server -> server.process().resume());
 
             assertThatThrownBy(written::get).hasMessageContaining("UNAVAILABLE");
             assertThatThrownBy(read::get).hasMessageContaining("UNAVAILABLE");
-            known.forEach(server -> assertEnded(server, "went backwards and was written on"));
-            follower.awaitEnd();
-            assertThat(follower.seen()).hasSize(1);
+            known.forEach(
+                server -> assertExitedFatally(server, "went backwards and was written on"));
+            watcher.awaitEnd();
+            assertThat(watcher.seen()).hasSize(1);
 
-            goBack(database);
-            assertEnded(other, "the database went backwards: it was at revision");
+            restoreBackup(database);
+            assertExitedFatally(other, "the database went backwards: it was at revision");
           }
         }
       }
@@ -81,16 +82,16 @@ abstract class BackwardsContract {
     }
   }
 
-  private static void goBack(DatabaseServer database) {
+  private static void restoreBackup(DatabaseServer database) {
     database.kill();
     database.putBack();
     database.startAgain();
   }
 
-  private static void writeOn(Server other, long lost) {
+  private static void writePastLostRevision(Server other, long lost) {
     try (Client client = other.client()) {
       long revision = 0;
-      for (int i = 0; i < WRITTEN_ON; i++) {
+      for (int i = 0; i < NEW_WRITES; i++) {
         revision = put(client, "other");
       }
       assertThat(revision).as("the new instance has reused the lost revision").isGreaterThan(lost);
@@ -100,9 +101,9 @@ abstract class BackwardsContract {
     }
   }
 
-  private static void awaitBack(Client client) {
+  private static void awaitReconnected(Client client) {
     await()
-        .atMost(BACK_MAX)
+        .atMost(RECONNECT_MAX)
         .ignoreException(StatusRuntimeException.class)
         .until(() -> value(client).equals("kept"));
   }
@@ -119,7 +120,7 @@ abstract class BackwardsContract {
     return KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
   }
 
-  private static void assertEnded(Server server, String reason) {
+  private static void assertExitedFatally(Server server, String reason) {
     assertThat(server.process().awaitExit()).isEqualTo(1);
     assertThat(server.process().log()).contains("\"level\":\"fatal\"").contains(reason);
   }

@@ -24,21 +24,21 @@ abstract class CrashContract {
   void killedServerHasLostAndInventedNothing() {
     int usual = shared() ? ROUNDS_OF_A_DATABASE : ROUNDS_OF_A_FILE;
     int rounds = Integer.getInteger("rowan.crash.rounds", usual);
-    try (Scene scene = Scene.open(start())) {
+    try (AuditedServer audited = AuditedServer.open(start())) {
       for (int round = 0; round < rounds; round++) {
-        scene.check(loadUntilKilled(scene));
+        audited.check(loadUntilKilled(audited));
       }
-      scene.checkWhole();
+      audited.checkFullReplay();
     }
   }
 
-  private static List<Write> loadUntilKilled(Scene scene) {
-    try (Load load = Load.untilFailure(scene.server(), scene.random())) {
-      load.awaitAcknowledged(scene.random().nextInt(1, WRITES_MAX));
-      scene.server().process().kill();
+  private static List<Write> loadUntilKilled(AuditedServer audited) {
+    try (Load load = Load.untilFailure(audited.server(), audited.random())) {
+      load.awaitAcknowledged(audited.random().nextInt(1, WRITES_MAX));
+      audited.server().process().kill();
       List<Write> writes = load.stop();
-      scene.server().process().startAgain();
-      scene.resume();
+      audited.server().process().startAgain();
+      audited.resumeWatcher();
       return writes;
     }
   }

@@ -50,47 +50,47 @@ abstract class DatabaseFaultsContract {
   @Test
   void killedDatabaseIsWaitedForAndHasLostNothing() {
     try (DatabaseServer database = startDatabase();
-        Scene scene = Scene.open(Rowan.over(database.newDatabase()))) {
+        AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()))) {
       for (int round = 0; round < ROUNDS; round++) {
-        try (Pulse pulse = new Pulse()) {
-          List<Write> writes = loadWhileGone(scene, database::kill, database::startAgain);
-          assertFailuresAreInTime(writes, pulse);
-          scene.check(writes);
+        try (StallDetector stalls = new StallDetector()) {
+          List<Write> writes = loadThroughOutage(audited, database::kill, database::startAgain);
+          assertFailuresAreInTime(writes, stalls);
+          audited.check(writes);
         }
       }
-      scene.checkWhole();
+      audited.checkFullReplay();
     }
   }
 
   @Test
   void connectionsCutInTheMiddleLoseNothing() {
     try (DatabaseServer database = startDatabase();
-        Scene scene = Scene.open(Rowan.over(database.newDatabase()));
-        Pulse pulse = new Pulse()) {
+        AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
+        StallDetector stalls = new StallDetector()) {
       List<Write> writes;
-      try (Load load = Load.throughFailures(scene.server(), scene.random())) {
+      try (Load load = Load.throughFailures(audited.server(), audited.random())) {
         for (int cut = 0; cut < CUTS; cut++) {
-          load.awaitAcknowledged(scene.random().nextInt(1, 50));
+          load.awaitAcknowledged(audited.random().nextInt(1, 50));
           database.cutConnections();
         }
         load.awaitEachAcknowledged();
         writes = load.stop();
       }
-      assertFailuresAreInTime(writes, pulse);
-      scene.check(writes);
-      scene.checkWhole();
+      assertFailuresAreInTime(writes, stalls);
+      audited.check(writes);
+      audited.checkFullReplay();
     }
   }
 
   @Test
   void hungDatabaseIsToldOfInTimeAndLosesNothing() {
     try (DatabaseServer database = startDatabase();
-        Scene scene = Scene.open(Rowan.over(database.newDatabase()));
-        Pulse pulse = new Pulse()) {
-      List<Write> writes = loadWhileGone(scene, database::hang, database::goOn);
-      assertFailuresAreInTime(writes, pulse);
-      scene.check(writes);
-      scene.checkWhole();
+        AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
+        StallDetector stalls = new StallDetector()) {
+      List<Write> writes = loadThroughOutage(audited, database::hang, database::goOn);
+      assertFailuresAreInTime(writes, stalls);
+      audited.check(writes);
+      audited.checkFullReplay();
     }
   }
 
@@ -104,14 +104,14 @@ abstract class DatabaseFaultsContract {
     try (DatabaseServer database = startDatabase()) {
       String endpoint = database.newDatabase();
       try (Server leader = Rowan.over(endpoint);
-          Scene scene = Scene.open(Rowan.over(endpoint));
-          Client client = scene.server().client();
-          Pulse pulse = new Pulse()) {
+          AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
+          Client client = audited.server().client();
+          StallDetector stalls = new StallDetector()) {
         AtomicLong lease = new AtomicLong();
         AtomicLong before = new AtomicLong();
         List<Write> writes =
-            loadWhileGone(
-                scene,
+            loadThroughOutage(
+                audited,
                 () -> {
                   lease.set(client.lease().leaseGrant(TTL).getID());
                   awaitKnown(leader, lease.get());
@@ -125,11 +125,11 @@ abstract class DatabaseFaultsContract {
                   database.acceptConnections();
                   await()
                       .atMost(REQUEST_MAX.multipliedBy(2))
-                      .until(() -> renewed(client, lease.get()));
+                      .until(() -> tryRenew(client, lease.get()));
                 });
-        assertFailuresAreInTime(writes, pulse);
-        scene.check(writes);
-        scene.checkWhole();
+        assertFailuresAreInTime(writes, stalls);
+        audited.check(writes);
+        audited.checkFullReplay();
         assertThat(leader.process().isAlive()).isTrue();
       }
     }
@@ -143,7 +143,7 @@ abstract class DatabaseFaultsContract {
   }
 
   /** Returns whether the renewal got a response. Fails if the lease has expired. */
-  private static boolean renewed(Client client, long lease) {
+  private static boolean tryRenew(Client client, long lease) {
     try (LeaseSession session = client.keepAlive()) {
       session.renew(lease);
       if (session.next()
@@ -164,7 +164,7 @@ abstract class DatabaseFaultsContract {
     try (DatabaseServer database = startDatabase();
         Server server = Rowan.over(database.newDatabase());
         Client client = server.client();
-        Pulse pulse = new Pulse()) {
+        StallDetector stalls = new StallDetector()) {
       client.kv().put(Requests.put("k", "v").build());
       server.killAndStartAgain();
       database.hang();
@@ -174,7 +174,7 @@ abstract class DatabaseFaultsContract {
       Duration took = Duration.ofNanos(System.nanoTime() - asked);
       database.goOn();
 
-      assertThat(took).isLessThan(REQUEST_MAX.plus(pulse.longestPause()));
+      assertThat(took).isLessThan(REQUEST_MAX.plus(stalls.longest()));
       assertThat(client.kv().range(Requests.get("k").build()).getKvs(0).getValue().toStringUtf8())
           .isEqualTo("v");
     }
@@ -186,7 +186,7 @@ abstract class DatabaseFaultsContract {
     try (DatabaseServer database = startDatabase();
         Server server = Rowan.over(database.newDatabase());
         Client client = server.client();
-        Pulse pulse = new Pulse()) {
+        StallDetector stalls = new StallDetector()) {
       client.kv().put(Requests.put("k", "v").build());
       database.hang();
       Future<?> write = KVGrpc.newFutureStub(client.channel()).put(Requests.put("k", "w").build());
@@ -196,44 +196,45 @@ abstract class DatabaseFaultsContract {
       database.goOn();
 
       assertThat(status).isZero();
-      assertThat(took).isLessThan(SignalsContract.STOP_MAX.plus(pulse.longestPause()));
+      assertThat(took).isLessThan(SignalsContract.STOP_MAX.plus(stalls.longest()));
       assertThatThrownBy(write::get)
           .hasMessageContaining("UNAVAILABLE: etcdserver: request timed out");
     }
   }
 
   /** Writes through a database outage, and until every writer succeeds again. */
-  private static List<Write> loadWhileGone(Scene scene, Runnable away, Runnable back) {
-    try (Load load = Load.throughFailures(scene.server(), scene.random())) {
-      load.awaitAcknowledged(scene.random().nextInt(1, WRITES_MAX));
-      away.run();
+  private static List<Write> loadThroughOutage(
+      AuditedServer audited, Runnable beginOutage, Runnable endOutage) {
+    try (Load load = Load.throughFailures(audited.server(), audited.random())) {
+      load.awaitAcknowledged(audited.random().nextInt(1, WRITES_MAX));
+      beginOutage.run();
       load.awaitEachFailed();
-      assertSerializableReadsGoOn(scene);
-      assertStatusGoesOn(scene);
-      back.run();
+      assertSerializableReadsWork(audited);
+      assertStatusWorks(audited);
+      endOutage.run();
       load.awaitEachAcknowledged();
       return load.stop();
     }
   }
 
-  private static void assertSerializableReadsGoOn(Scene scene) {
-    try (Client client = scene.server().client()) {
+  private static void assertSerializableReadsWork(AuditedServer audited) {
+    try (Client client = audited.server().client()) {
       assertThat(client.kv().range(Requests.all().setSerializable(true).build()).getKvsCount())
           .isPositive();
     }
   }
 
   /** Status reports the last known size. */
-  private static void assertStatusGoesOn(Scene scene) {
-    try (Client client = scene.server().client()) {
+  private static void assertStatusWorks(AuditedServer audited) {
+    try (Client client = audited.server().client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());
       assertThat(status.getDbSizeInUse()).isPositive().isLessThanOrEqualTo(status.getDbSize());
     }
   }
 
-  private static void assertFailuresAreInTime(List<Write> writes, Pulse pulse) {
-    if (pulse.longestPause().compareTo(PAUSE_MAX) > 0) {
-      System.out.println("timing check skipped: the machine stalled for " + pulse.longestPause());
+  private static void assertFailuresAreInTime(List<Write> writes, StallDetector stalls) {
+    if (stalls.longest().compareTo(PAUSE_MAX) > 0) {
+      System.out.println("timing check skipped: the machine stalled for " + stalls.longest());
       return;
     }
     assertThat(writes)

@@ -28,18 +28,18 @@ abstract class FullDatabaseContract {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         DatabaseServer database = startWithTablesIn(disk.folder())) {
       String endpoint = database.newDatabase();
-      try (Scene scene = Scene.open(Rowan.over(endpoint));
+      try (AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
           Server second = Rowan.over(endpoint)) {
         List<Write> writes = new ArrayList<>();
-        try (Load first = Load.throughFailures(scene.server(), scene.random());
-            Load other = Load.throughFailures(second, scene.random())) {
+        try (Load first = Load.throughFailures(audited.server(), audited.random());
+            Load other = Load.throughFailures(second, audited.random())) {
           first.awaitEachAcknowledged();
           other.awaitEachAcknowledged();
           disk.leave(LEFT_BYTES);
           first.awaitEachFull();
           other.awaitEachFull();
-          assertReadsGoOn(scene.server());
-          assertReadsGoOn(second);
+          assertReadsWork(audited.server());
+          assertReadsWork(second);
           disk.makeRoom();
           first.awaitEachAcknowledged();
           other.awaitEachAcknowledged();
@@ -50,16 +50,16 @@ abstract class FullDatabaseContract {
             .map(Write::outcome)
             .contains(
                 new Write.Rejected("RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded"));
-        scene.check(writes);
+        audited.check(writes);
         database.kill();
         database.startAgain();
-        scene.checkWhole();
+        audited.checkFullReplay();
       }
     }
   }
 
   /** Checks that even linearizable reads still work. */
-  private static void assertReadsGoOn(Server server) {
+  private static void assertReadsWork(Server server) {
     try (Client client = server.client()) {
       assertThat(client.kv().range(Requests.all().setCountOnly(true).build()).getCount())
           .isPositive();

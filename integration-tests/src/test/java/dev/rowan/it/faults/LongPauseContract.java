@@ -42,31 +42,31 @@ abstract class LongPauseContract {
   abstract String newDatabase();
 
   /** Whether a suspended instance holds a lock in this database that blocks the others. */
-  abstract boolean holdsSomething(String endpoint);
+  abstract boolean holdsLock(String endpoint);
 
   /** The instance resumes with stale state, in which a renewed lease expired long ago. */
   @Test
   void othersGoOnAndItComesBackAsIfNothingHadBeen() {
     String endpoint = newDatabase();
-    try (Scene scene = Scene.open(Rowan.over(endpoint));
+    try (AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
         Server third = Rowan.over(endpoint);
         Server paused = Rowan.over(endpoint);
-        Follower onPaused = Follower.from(paused, 2);
-        Client client = scene.server().client();
+        ResumingWatcher onPaused = ResumingWatcher.from(paused, 2);
+        Client client = audited.server().client();
         LeaseSession keeper = client.keepAlive();
-        Pulse pulse = new Pulse()) {
+        StallDetector stalls = new StallDetector()) {
       List<Write> others = new ArrayList<>();
       List<Write> writes = new ArrayList<>();
-      try (Load first = Load.throughFailures(scene.server(), scene.random());
-          Load second = Load.throughFailures(third, scene.random());
-          Load load = Load.throughFailures(paused, scene.random())) {
+      try (Load first = Load.throughFailures(audited.server(), audited.random());
+          Load second = Load.throughFailures(third, audited.random());
+          Load load = Load.throughFailures(paused, audited.random())) {
         List.of(first, second, load).forEach(Load::awaitEachAcknowledged);
         grant(paused, KEPT);
-        long stopped = pauseWhileItHoldsSomething(paused, keeper, endpoint);
+        long stopped = pauseWhileHoldingLock(paused, keeper, endpoint);
         try {
           first.awaitEachAcknowledged();
           second.awaitEachAcknowledged();
-          assertThat(since(stopped)).isLessThan(OTHERS_WAIT_MAX.plus(pulse.longestPause()));
+          assertThat(since(stopped)).isLessThan(OTHERS_WAIT_MAX.plus(stalls.longest()));
           grant(third, LEFT_ALONE);
           keepAlive(keeper, stopped);
         } finally {
@@ -82,22 +82,22 @@ abstract class LongPauseContract {
           .noneMatch(write -> write.outcome() instanceof Write.Unknown);
       renew(keeper);
       writes.addAll(others);
-      scene.check(writes);
-      scene.checkWhole();
-      onPaused.awaitRevision(scene.revision());
-      for (Server server : List.of(paused, third, scene.server())) {
+      audited.check(writes);
+      audited.checkFullReplay();
+      onPaused.awaitRevision(audited.revision());
+      for (Server server : List.of(paused, third, audited.server())) {
         assertThat(timeToLive(server, LEFT_ALONE)).isEqualTo(-1);
       }
     }
   }
 
   /** Returns the time of the suspension, in {@link System#nanoTime}. */
-  private long pauseWhileItHoldsSomething(Server paused, LeaseSession keeper, String endpoint) {
+  private long pauseWhileHoldingLock(Server paused, LeaseSession keeper, String endpoint) {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       renew(keeper);
       paused.process().suspend();
       long stopped = System.nanoTime();
-      if (holdsSomething(endpoint)) {
+      if (holdsLock(endpoint)) {
         return stopped;
       }
       paused.process().resume();

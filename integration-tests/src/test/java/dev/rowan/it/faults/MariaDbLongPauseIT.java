@@ -10,7 +10,7 @@ final class MariaDbLongPauseIT extends LongPauseContract {
   }
 
   @Override
-  boolean holdsSomething(String endpoint) {
+  boolean holdsLock(String endpoint) {
     return true;
   }
 }

@@ -36,13 +36,13 @@ final class PgBouncerIT {
   private String direct;
   private PgBouncer bouncer;
   private Server second;
-  private Scene scene;
+  private AuditedServer audited;
 
   @BeforeEach
   void start() {
     direct = PostgresServer.shared().newDatabase();
     bouncer = PgBouncer.before(direct, POOL);
-    scene = Scene.open(Rowan.over(bouncer.endpoint(direct)));
+    audited = AuditedServer.open(Rowan.over(bouncer.endpoint(direct)));
     second =
         Rowan.over(
             bouncer.endpoint(direct),
@@ -53,9 +53,9 @@ final class PgBouncerIT {
 
   @AfterEach
   void stop() {
-    if (scene != null) {
+    if (audited != null) {
       second.close();
-      scene.close();
+      audited.close();
       bouncer.close();
     }
   }
@@ -64,17 +64,17 @@ final class PgBouncerIT {
   @Test
   void eventsOfOneArriveAtTheOthers() {
     try (Server beside = Rowan.over(direct);
-        Client client = scene.server().client();
-        Pulse pulse = new Pulse();
-        Follower onSecond = Follower.from(second, 2);
-        Follower onBeside = Follower.from(beside, 2)) {
+        Client client = audited.server().client();
+        StallDetector stalls = new StallDetector();
+        ResumingWatcher onSecond = ResumingWatcher.from(second, 2);
+        ResumingWatcher onBeside = ResumingWatcher.from(beside, 2)) {
       for (int i = 0; i < EVENTS; i++) {
         long put = client.kv().put(Requests.put("k", "v" + i).build()).getHeader().getRevision();
         long started = System.nanoTime();
         onSecond.awaitRevision(put);
         onBeside.awaitRevision(put);
         Duration took = Duration.ofNanos(System.nanoTime() - started);
-        assertThat(took).isLessThan(EVENT_MAX.plus(pulse.longestPause()));
+        assertThat(took).isLessThan(EVENT_MAX.plus(stalls.longest()));
       }
     }
     assertThat(second.process().log()).containsOnlyOnce("connected through a pooler");
@@ -119,8 +119,8 @@ final class PgBouncerIT {
   @Test
   void poolerThatIsKilledAndStartedAgainUnderLoadLosesNothing() {
     List<Write> writes = new ArrayList<>();
-    try (Load first = Load.throughFailures(scene.server(), scene.random());
-        Load other = Load.throughFailures(second, scene.random())) {
+    try (Load first = Load.throughFailures(audited.server(), audited.random());
+        Load other = Load.throughFailures(second, audited.random())) {
       first.awaitEachAcknowledged();
       other.awaitEachAcknowledged();
       bouncer.kill();
@@ -131,8 +131,8 @@ final class PgBouncerIT {
       writes.addAll(first.stop());
       writes.addAll(other.stop());
     }
-    scene.check(writes);
-    scene.checkWhole();
+    audited.check(writes);
+    audited.checkFullReplay();
     assertThat(second.process().log()).doesNotContain("prepared statement");
   }
 }

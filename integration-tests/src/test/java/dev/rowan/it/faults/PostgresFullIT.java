@@ -20,9 +20,9 @@ final class PostgresFullIT extends FullDatabaseContract {
   void serverThatEndsForWantOfSpaceIsWaitedForAndHasLostNothing() {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         DatabaseServer database = PostgresServer.startIn(disk.folder());
-        Scene scene = Scene.open(Rowan.over(database.newDatabase()))) {
+        AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()))) {
       List<Write> writes;
-      try (Load load = Load.throughFailures(scene.server(), scene.random())) {
+      try (Load load = Load.throughFailures(audited.server(), audited.random())) {
         load.awaitEachAcknowledged();
         disk.leave(LEFT_BYTES);
         load.awaitEachFailedOrFull();
@@ -32,8 +32,8 @@ final class PostgresFullIT extends FullDatabaseContract {
         load.awaitEachAcknowledged();
         writes = load.stop();
       }
-      scene.check(writes);
-      scene.checkWhole();
+      audited.check(writes);
+      audited.checkFullReplay();
     }
   }
 }

@@ -20,7 +20,7 @@ final class PostgresLongPauseIT extends LongPauseContract {
   }
 
   @Override
-  boolean holdsSomething(String endpoint) {
+  boolean holdsLock(String endpoint) {
     try (Connection connection = PostgresServer.connect(endpoint);
         Statement statement = connection.createStatement()) {
       String before = turn(statement);

@@ -36,7 +36,7 @@ final class PostgresSignalsIT extends SignalsContract {
         Client client = server.client();
         Connection holder = PostgresServer.connect(database);
         Connection observer = PostgresServer.connect(database);
-        Pulse pulse = new Pulse()) {
+        StallDetector stalls = new StallDetector()) {
       holder.setAutoCommit(false);
       holder.createStatement().execute("LOCK TABLE log IN SHARE UPDATE EXCLUSIVE MODE");
       var answer =
@@ -49,7 +49,7 @@ final class PostgresSignalsIT extends SignalsContract {
       Duration took = Duration.ofNanos(System.nanoTime() - asked);
 
       assertThat(status).isZero();
-      assertThat(took).isLessThan(STOP_MAX.plus(pulse.longestPause()));
+      assertThat(took).isLessThan(STOP_MAX.plus(stalls.longest()));
       assertThatThrownBy(answer::get).hasMessageContaining("UNAVAILABLE");
       await().atMost(SOON).until(() -> vacuums(observer) == 0);
     }

@@ -25,25 +25,25 @@ abstract class SignalsContract {
 
   @Test
   void termEndsItSoonWithClientsToldAndEverythingKept() {
-    try (Scene scene = Scene.open(start());
-        Load load = Load.untilFailure(scene.server(), scene.random());
-        Pulse pulse = new Pulse()) {
+    try (AuditedServer audited = AuditedServer.open(start());
+        Load load = Load.untilFailure(audited.server(), audited.random());
+        StallDetector stalls = new StallDetector()) {
       load.awaitAcknowledged(200);
       long asked = System.nanoTime();
-      int status = scene.server().process().terminate();
+      int status = audited.server().process().terminate();
       Duration took = Duration.ofNanos(System.nanoTime() - asked);
       List<Write> writes = load.stop();
 
       assertThat(status).isZero();
-      assertThat(took).isLessThan(STOP_MAX.plus(pulse.longestPause()));
+      assertThat(took).isLessThan(STOP_MAX.plus(stalls.longest()));
       assertThat(writes)
           .map(Write::outcome)
           .filteredOn(Write.Unknown.class::isInstance)
           .allSatisfy(end -> assertThat(end.toString()).contains("status=UNAVAILABLE"));
-      scene.server().process().startAgain();
-      scene.resume();
-      scene.check(writes);
-      scene.checkWhole();
+      audited.server().process().startAgain();
+      audited.resumeWatcher();
+      audited.check(writes);
+      audited.checkFullReplay();
     }
   }
 
@@ -51,7 +51,7 @@ abstract class SignalsContract {
   @Test
   void termLetsRequestsOverHttpBeAnswered() throws IOException {
     try (Server server = start();
-        Pulse pulse = new Pulse();
+        StallDetector stalls = new StallDetector();
         HttpExchange watch = HttpExchange.open(server.port());
         HttpExchange put = HttpExchange.open(server.port());
         HttpExchange idle = HttpExchange.open(server.port())) {
@@ -73,7 +73,7 @@ abstract class SignalsContract {
       assertThat(watch.readToEnd()).isNotNull();
       assertThat(status.join()).isZero();
       assertThat(Duration.ofNanos(System.nanoTime() - asked))
-          .isLessThan(STOP_MAX.plus(pulse.longestPause()));
+          .isLessThan(STOP_MAX.plus(stalls.longest()));
       server.process().startAgain();
       try (Client client = server.client()) {
         assertThat(client.kv().range(Requests.get("a").build()).getCount()).isEqualTo(1);

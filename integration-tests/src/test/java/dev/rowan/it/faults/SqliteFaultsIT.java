@@ -101,7 +101,7 @@ final class SqliteFaultsIT {
   }
 
   private static void assertHolds(Server server, List<Effect> written) {
-    try (Follower log = Follower.from(server, 2)) {
+    try (ResumingWatcher log = ResumingWatcher.from(server, 2)) {
       List<Effect> found =
           log.awaitRevision(written.size() + 1).stream()
               .map(transaction -> transaction.effects().getFirst())

@@ -61,7 +61,9 @@ final class Writer {
   private Write put(String key, String value) {
     PutRequest request = Requests.put(key, value).build();
     return attempt(
-        List.of(Effect.put(key, value)), null, () -> done(client.kv().put(request).getHeader()));
+        List.of(Effect.put(key, value)),
+        null,
+        () -> acknowledged(client.kv().put(request).getHeader()));
   }
 
   /** Reads a key, then writes it if it has not changed, as kube-apiserver does. */
@@ -72,7 +74,7 @@ final class Writer {
     try {
       read = client.kv().range(Requests.get(key).build());
     } catch (StatusRuntimeException e) {
-      return new Write(effects, null, failed(e.getStatus(), started));
+      return new Write(effects, null, outcomeOf(e.getStatus(), started));
     }
     long revision = read.getKvsCount() == 0 ? 0 : read.getKvs(0).getModRevision();
     Compare.Builder unchanged =
@@ -115,7 +117,7 @@ final class Writer {
         () -> {
           DeleteRangeResponse response = client.kv().deleteRange(Requests.delete(key).build());
           return response.getDeleted() == 1
-              ? done(response.getHeader())
+              ? acknowledged(response.getHeader())
               : new Write.Rejected("nothing to delete");
         });
   }
@@ -128,11 +130,11 @@ final class Writer {
   private Write.Outcome commit(TxnRequest.Builder txn) {
     TxnResponse response = client.kv().txn(txn.build());
     return response.getSucceeded()
-        ? done(response.getHeader())
+        ? acknowledged(response.getHeader())
         : new Write.Rejected("a compare failed");
   }
 
-  private static Write.Outcome done(ResponseHeader header) {
+  private static Write.Outcome acknowledged(ResponseHeader header) {
     return new Write.Acknowledged(header.getRevision());
   }
 
@@ -142,11 +144,11 @@ final class Writer {
     try {
       return new Write(effects, condition, call.get());
     } catch (StatusRuntimeException e) {
-      return new Write(effects, condition, failed(e.getStatus(), started));
+      return new Write(effects, condition, outcomeOf(e.getStatus(), started));
     }
   }
 
-  private static Write.Outcome failed(Status status, long started) {
+  private static Write.Outcome outcomeOf(Status status, long started) {
     boolean full = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
     if (full || status.getCause() instanceof ConnectException) {
       return new Write.Rejected(status.getCode() + " " + status.getDescription());

@@ -2,10 +2,10 @@ package dev.rowan.it.linearizability;
 
 import com.google.protobuf.Message;
 import dev.rowan.it.Client;
-import dev.rowan.it.linearizability.Operation.Answered;
-import dev.rowan.it.linearizability.Operation.Open;
 import dev.rowan.it.linearizability.Operation.Outcome;
 import dev.rowan.it.linearizability.Operation.Rejected;
+import dev.rowan.it.linearizability.Operation.Succeeded;
+import dev.rowan.it.linearizability.Operation.Unknown;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
@@ -55,30 +55,30 @@ final class Caller implements AutoCloseable {
   /** Sends requests until the latch opens. */
   void run(CountDownLatch stop) {
     while (stop.getCount() > 0) {
-      ask(random.nextInt(instances.size()), maker.next(journal.revision()));
+      call(random.nextInt(instances.size()), maker.next(journal.revision()));
     }
   }
 
   /** Sends one request to one instance. Returns the response, or empty after an error. */
-  Optional<Message> ask(int which, Message request) {
+  Optional<Message> call(int which, Message request) {
     Instance instance = instances.get(which);
     Client client = clients.get(which);
     client.channel().resetConnectBackoff();
-    String life = instance.life();
+    String incarnation = instance.incarnation();
     long invoked = System.nanoTime();
     try {
       Message response = send(client, request);
       long returned = System.nanoTime();
       if (!(request instanceof RangeRequest range && range.getSerializable())) {
-        instance.answers();
+        instance.countResponse();
       }
-      journal.saw(Answers.revision(response));
+      journal.observeRevision(Responses.revision(response));
       maker.learn(request, response);
-      String asked = life.equals(instance.life()) ? life : "";
-      journal.add(asked, request, invoked, returned, new Answered(response));
+      String servedBy = incarnation.equals(instance.incarnation()) ? incarnation : "";
+      journal.add(servedBy, request, invoked, returned, new Succeeded(response));
       return Optional.of(response);
     } catch (StatusRuntimeException e) {
-      failed(life, request, invoked, e.getStatus());
+      recordFailure(incarnation, request, invoked, e.getStatus());
       return Optional.empty();
     }
   }
@@ -88,19 +88,24 @@ final class Caller implements AutoCloseable {
    * sent, of one that a learner rejected, and of a read without a response. If the log contains
    * such a write, the check reports it as unrequested.
    */
-  private void failed(String life, Message request, long invoked, Status status) {
+  private void recordFailure(String incarnation, Message request, long invoked, Status status) {
     long returned = System.nanoTime();
     Outcome outcome = outcome(status);
-    boolean unsent = status.getCause() instanceof ConnectException || Answers.fromLearner(status);
+    boolean unsent =
+        status.getCause() instanceof ConnectException || Responses.isLearnerRejection(status);
     if (status.getCause() instanceof ConnectException) {
       // The server is down. An immediate retry would take CPU from the starting servers and from
       // the proxies between them.
       LockSupport.parkNanos(BACKOFF.toNanos());
     }
-    boolean unread = request instanceof RangeRequest && outcome instanceof Open;
+    boolean unread = request instanceof RangeRequest && outcome instanceof Unknown;
     if (!unsent && !unread) {
       journal.add(
-          life, request, invoked, outcome instanceof Open ? Long.MAX_VALUE : returned, outcome);
+          incarnation,
+          request,
+          invoked,
+          outcome instanceof Unknown ? Long.MAX_VALUE : returned,
+          outcome);
     }
   }
 
@@ -108,18 +113,18 @@ final class Caller implements AutoCloseable {
     String text = String.valueOf(status.getDescription());
     return switch (status.getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN ->
-          new Open(status.getCode() + " " + text);
+          new Unknown(status.getCode() + " " + text);
       case INTERNAL ->
           text.startsWith("rowan:")
               ? new Rejected(status.getCode(), text)
-              : new Open(status.getCode() + " " + text);
+              : new Unknown(status.getCode() + " " + text);
       default -> new Rejected(status.getCode(), text);
     };
   }
 
   private Message send(Client client, Message request) {
-    Duration patience = random.nextInt(4) == 0 ? LONG : SHORT;
-    long nanos = patience.toNanos();
+    Duration timeout = random.nextInt(4) == 0 ? LONG : SHORT;
+    long nanos = timeout.toNanos();
     var kv = client.kv().withDeadlineAfter(nanos, TimeUnit.NANOSECONDS);
     var lease = client.lease().withDeadlineAfter(nanos, TimeUnit.NANOSECONDS);
     return switch (request) {

@@ -1,7 +1,7 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.linearizability.Operation.Answered;
-import dev.rowan.it.linearizability.Operation.Open;
+import dev.rowan.it.linearizability.Operation.Succeeded;
+import dev.rowan.it.linearizability.Operation.Unknown;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -43,15 +43,15 @@ final class Claims {
     this.operations = operations;
     this.findings = findings;
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Answered(var response) && Answers.wrote(response)) {
-        claim(operation, Answers.revision(response));
+      if (operation.outcome() instanceof Succeeded(var response) && Responses.wrote(response)) {
+        claim(operation, Responses.revision(response));
       }
     }
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Answered(var response)
+      if (operation.outcome() instanceof Succeeded(var response)
           && operation.request() instanceof LeaseRevokeRequest revoke) {
         revoked.add(revoke.getID());
-        claimIfRevoked(operation, Answers.revision(response));
+        claimIfRevoked(operation, Responses.revision(response));
       }
     }
   }
@@ -68,13 +68,13 @@ final class Claims {
     if (log.has(revision)
         && revision > Log.FIRST_REVISION
         && !writers.containsKey(revision)
-        && does(revoke, revision)) {
+        && producesEvents(revoke, revision)) {
       writers.put(revision, revoke);
     }
   }
 
   /** Whether the operation produces a revision's events when applied to the preceding state. */
-  private boolean does(Operation operation, long revision) {
+  private boolean producesEvents(Operation operation, long revision) {
     List<Event> events = log.events(revision);
     return Model.apply(operation.request(), log, revision - 1).events().equals(events);
   }
@@ -83,10 +83,10 @@ final class Claims {
    * Matches writes of unknown outcome to the remaining revisions. Adds a finding for each revision
    * without a writer.
    */
-  void explainTheRest(RealTime time) {
+  void assignUnknownWrites(RealTime time) {
     List<Operation> unknown =
         operations.stream()
-            .filter(operation -> operation.outcome() instanceof Open && canWrite(operation))
+            .filter(operation -> operation.outcome() instanceof Unknown && canWrite(operation))
             .toList();
     for (long revision = Log.FIRST_REVISION; revision <= log.last(); revision++) {
       for (Event event : log.events(revision)) {
@@ -99,13 +99,14 @@ final class Claims {
       if (!writers.containsKey(revision)) {
         long at = revision;
         unexplained.add(at);
-        candidates.put(at, unknown.stream().filter(operation -> canBe(operation, at)).toList());
+        candidates.put(
+            at, unknown.stream().filter(operation -> couldHaveWritten(operation, at)).toList());
       }
     }
     for (long revision : unexplained) {
       List<Operation> possible = candidates.getOrDefault(revision, List.of());
       if (!assign(revision, candidates, time, new HashSet<>())) {
-        findings.add(unexplained(revision, possible, time));
+        findings.add(describeUnmatched(revision, possible, time));
       }
     }
   }
@@ -123,11 +124,11 @@ final class Claims {
   /**
    * A revocation can't have written the revision if a later revision attaches a key to its lease.
    */
-  private boolean canBe(Operation operation, long revision) {
+  private boolean couldHaveWritten(Operation operation, long revision) {
     boolean tooEarly =
         operation.request() instanceof LeaseRevokeRequest revoke
             && attached.getOrDefault(revoke.getID(), 0L) > revision;
-    return !tooEarly && does(operation, revision);
+    return !tooEarly && producesEvents(operation, revision);
   }
 
   /** Assigns a writer to a revision. Reassigns other revisions if they have another candidate. */
@@ -147,7 +148,7 @@ final class Claims {
     return false;
   }
 
-  private String unexplained(long revision, List<Operation> possible, RealTime time) {
+  private String describeUnmatched(long revision, List<Operation> possible, RealTime time) {
     StringBuilder text = new StringBuilder("revision " + revision);
     List<Event> events = log.events(revision);
     if (possible.isEmpty()) {

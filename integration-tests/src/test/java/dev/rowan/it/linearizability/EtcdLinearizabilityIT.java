@@ -7,7 +7,7 @@ import java.util.List;
 /** A real etcd must pass. That validates the checkers. */
 final class EtcdLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 5;
   }
 
@@ -16,6 +16,6 @@ final class EtcdLinearizabilityIT extends LinearizabilityContract {
     Server server = Etcd.start(FLAGS);
     Instance instance = new Instance(0, server);
     return new Subject(
-        List.of(instance), List.of(instance.killed(), instance.suspended()), server::close);
+        List.of(instance), List.of(instance.killFault(), instance.suspendFault()), server::close);
   }
 }

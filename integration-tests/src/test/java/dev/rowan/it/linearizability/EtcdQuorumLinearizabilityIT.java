@@ -6,7 +6,7 @@ import java.util.List;
 /** Three etcd members must pass. That validates the faults. */
 final class EtcdQuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

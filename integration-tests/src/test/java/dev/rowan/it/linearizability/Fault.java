@@ -8,31 +8,31 @@ import java.util.function.Supplier;
  *
  * @param begin injects the fault, and returns when it is in effect
  * @param end removes the fault; servers may need time to recover
- * @param unharmed the instances that must keep serving during the fault; evaluated after {@code
+ * @param unaffected the instances that must keep serving during the fault; evaluated after {@code
  *     begin}
  */
-record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>> unharmed) {
+record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>> unaffected) {
   /** A fault that may affect every instance. */
   Fault(String name, Runnable begin, Runnable end) {
     this(name, begin, end, List::of);
   }
 
   /** A fault without a duration. */
-  static Fault at(String name, Runnable moment) {
+  static Fault momentary(String name, Runnable moment) {
     return new Fault(name, moment, () -> {});
   }
 
   /** A fault that is chosen each time it begins. */
-  static Fault of(String name, Supplier<Fault> choice) {
+  static Fault deferred(String name, Supplier<Fault> choice) {
     Chosen chosen = new Chosen(choice);
     return new Fault(
-        name, chosen::begin, () -> chosen.fault.end().run(), () -> chosen.fault.unharmed().get());
+        name, chosen::begin, () -> chosen.fault.end().run(), () -> chosen.fault.unaffected().get());
   }
 
   /** Holds the latest choice. */
   private static final class Chosen {
     private final Supplier<Fault> choice;
-    private Fault fault = at("nothing yet", () -> {});
+    private Fault fault = momentary("nothing yet", () -> {});
 
     Chosen(Supplier<Fault> choice) {
       this.choice = choice;

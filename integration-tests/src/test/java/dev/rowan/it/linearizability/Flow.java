@@ -66,9 +66,9 @@ final class Flow {
     lock.lock();
     try {
       if (mode == Mode.DELAY) {
-        await(LATE);
+        delay(LATE);
       } else if (mode == Mode.FLAKY && ThreadLocalRandom.current().nextInt(4) == 0) {
-        await(Duration.ofMillis(ThreadLocalRandom.current().nextInt(FLAKY_LATE_MILLIS_MAX)));
+        delay(Duration.ofMillis(ThreadLocalRandom.current().nextInt(FLAKY_LATE_MILLIS_MAX)));
       }
       while (mode == Mode.HOLD && !closed) {
         changed.await();
@@ -85,7 +85,7 @@ final class Flow {
   }
 
   /** Waits for a delay, or until the mode changes. The caller holds the lock. */
-  private void await(Duration late) throws InterruptedException {
+  private void delay(Duration late) throws InterruptedException {
     Mode before = mode;
     long left = late.toNanos();
     while (mode == before && left > 0 && !closed) {
@@ -97,7 +97,7 @@ final class Flow {
    * Blocks while the mode is {@link Mode#HOLD}, for events without bytes such as a connect or a
    * close.
    */
-  void await() throws InterruptedException {
+  void awaitNotHeld() throws InterruptedException {
     lock.lock();
     try {
       while (mode == Mode.HOLD && !closed) {

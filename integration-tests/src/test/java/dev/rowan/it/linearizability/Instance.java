@@ -24,8 +24,8 @@ final class Instance {
   private static final Duration STATUS_MAX = Duration.ofSeconds(2);
 
   private final int number;
-  private final AtomicInteger life = new AtomicInteger();
-  private final AtomicLong answered = new AtomicLong();
+  private final AtomicInteger incarnation = new AtomicInteger();
+  private final AtomicLong responses = new AtomicLong();
   private volatile Server server;
 
   Instance(int number, Server server) {
@@ -39,8 +39,8 @@ final class Instance {
   }
 
   /** Identifies this instance and its current start, such as {@code 1.3}. */
-  String life() {
-    return number + "." + life.get();
+  String incarnation() {
+    return number + "." + incarnation.get();
   }
 
   /** The current server. */
@@ -49,19 +49,19 @@ final class Instance {
   }
 
   /** Replaces the stopped server with another one on the same client port. */
-  void become(Server other) {
+  void replaceServer(Server other) {
     server = other;
-    life.incrementAndGet();
+    incarnation.incrementAndGet();
   }
 
   /** Counts a response that needed a working store, unlike a serializable read. */
-  void answers() {
-    answered.incrementAndGet();
+  void countResponse() {
+    responses.incrementAndGet();
   }
 
   /** The number of counted responses. */
-  long answered() {
-    return answered.get();
+  long responseCount() {
+    return responses.get();
   }
 
   /** Returns the Status response; empty after an error or a timeout. */
@@ -78,7 +78,7 @@ final class Instance {
   }
 
   /** Returns the server's wall clock time, from an HTTP {@code Date} header. */
-  Instant date() {
+  Instant wallClock() {
     URI page = URI.create("http://127.0.0.1:" + server.port() + "/version");
     try (HttpClient http = HttpClient.newHttpClient()) {
       HttpResponse<Void> response =
@@ -94,17 +94,17 @@ final class Instance {
   }
 
   /** Returns a fault that kills the process and later restarts it. */
-  Fault killed() {
+  Fault killFault() {
     return new Fault("kill instance " + number, this::kill, () -> server.process().startAgain());
   }
 
   private void kill() {
     server.process().kill();
-    life.incrementAndGet();
+    incarnation.incrementAndGet();
   }
 
   /** Returns a fault that suspends the process and later resumes it. */
-  Fault suspended() {
+  Fault suspendFault() {
     return new Fault(
         "suspend instance " + number,
         () -> server.process().suspend(),

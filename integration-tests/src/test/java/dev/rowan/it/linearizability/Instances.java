@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.linearizability.Proxy.Way;
+import dev.rowan.it.linearizability.Proxy.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,19 +18,19 @@ final class Instances {
   /** Takes ownership of a newly started database server. Closing the subject stops it. */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();
-    Way way = new Way(new Flow(), new Flow());
-    Proxy proxy = Proxy.to(database.port(), way);
+    Route route = new Route(new Flow(), new Flow());
+    Proxy proxy = Proxy.to(database.port(), route);
     String behind = endpoint.replace(":" + database.port() + "/", ":" + proxy.port() + "/");
     List<Server> servers = start(List.of(behind, endpoint, endpoint));
     List<Instance> instances =
         IntStream.range(0, servers.size()).mapToObj(i -> new Instance(i, servers.get(i))).toList();
     return new Subject(
         instances,
-        faults(database, proxy.faults(way), instances),
+        faults(database, proxy.faults(route), instances),
         () -> {
           servers.forEach(Server::close);
-          way.requests().close();
-          way.answers().close();
+          route.requests().close();
+          route.responses().close();
           proxy.close();
           database.close();
         });
@@ -54,11 +54,11 @@ final class Instances {
       DatabaseServer database, List<Fault> network, List<Instance> instances) {
     List<Fault> faults = new ArrayList<>();
     for (Instance instance : instances) {
-      faults.add(instance.killed());
-      faults.add(instance.suspended());
+      faults.add(instance.killFault());
+      faults.add(instance.suspendFault());
     }
-    faults.add(Fault.at("cut all connections", database::cutConnections));
-    faults.add(Fault.at("cut all connections", database::cutConnections));
+    faults.add(Fault.momentary("cut all connections", database::cutConnections));
+    faults.add(Fault.momentary("cut all connections", database::cutConnections));
     faults.add(new Fault("kill the database", database::kill, database::startAgain));
     faults.add(new Fault("hang the database", database::hang, database::goOn));
     faults.addAll(network);

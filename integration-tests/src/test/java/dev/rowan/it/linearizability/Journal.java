@@ -22,7 +22,7 @@ final class Journal {
   }
 
   /** Records that a client received a revision. */
-  void saw(long seen) {
+  void observeRevision(long seen) {
     revision.accumulateAndGet(seen, Math::max);
   }
 
@@ -32,7 +32,7 @@ final class Journal {
   }
 
   /** Records a compaction. Call it before sending the request. */
-  void compacts(long asked) {
+  void recordCompaction(long asked) {
     compacted.accumulateAndGet(asked, Math::max);
   }
 

@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseRules {
   private final List<String> findings;
-  private final Map<Long, Life> lives = new HashMap<>();
+  private final Map<Long, Lifetime> lifetimes = new HashMap<>();
 
   /** The grant and the revocations of one lease. */
-  private static final class Life {
+  private static final class Lifetime {
     private @Nullable Operation grant;
     private @Nullable Placed granted;
     private final List<Operation> revokes = new ArrayList<>();
     private @Nullable Placed revoked;
 
     /** Whether the lease may have been absent at some moment during the operation. */
-    boolean mayBeAway(Operation asked) {
+    boolean mayBeAbsent(Operation asked) {
       boolean maybeNotYet = grant == null || granted == null || grant.returned() >= asked.invoked();
       return maybeNotYet
           || revokes.stream().anyMatch(revoke -> revoke.invoked() <= asked.returned());
@@ -46,27 +46,27 @@ final class LeaseRules {
     for (Operation operation : operations) {
       boolean rejected = operation.outcome() instanceof Rejected;
       if (operation.request() instanceof LeaseGrantRequest grant && !rejected) {
-        life(grant.getID()).grant = operation;
+        lifetime(grant.getID()).grant = operation;
       } else if (operation.request() instanceof LeaseRevokeRequest revoke && !rejected) {
-        life(revoke.getID()).revokes.add(operation);
+        lifetime(revoke.getID()).revokes.add(operation);
       }
     }
     placed.forEach(this::place);
   }
 
-  private Life life(long leaseId) {
-    return lives.computeIfAbsent(leaseId, _ -> new Life());
+  private Lifetime lifetime(long leaseId) {
+    return lifetimes.computeIfAbsent(leaseId, _ -> new Lifetime());
   }
 
   private void place(Placed placed) {
     if (placed.operation().request() instanceof LeaseGrantRequest grant) {
-      life(grant.getID()).granted = placed;
+      lifetime(grant.getID()).granted = placed;
     } else if (placed.operation().request() instanceof LeaseRevokeRequest revoke) {
-      Life life = life(revoke.getID());
-      if (life.revoked != null) {
-        findings.add("a lease was revoked twice: " + life.revoked + " and " + placed);
+      Lifetime lifetime = lifetime(revoke.getID());
+      if (lifetime.revoked != null) {
+        findings.add("a lease was revoked twice: " + lifetime.revoked + " and " + placed);
       }
-      life.revoked = placed;
+      lifetime.revoked = placed;
     }
   }
 
@@ -76,21 +76,21 @@ final class LeaseRules {
       for (Event event : log.events(revision)) {
         long leaseId = event.getKv().getLease();
         if (leaseId != 0) {
-          check(life(leaseId), Placed.at(revision), event);
+          check(lifetime(leaseId), Placed.at(revision), event);
         }
       }
     }
   }
 
-  private void check(Life life, long place, Event event) {
+  private void check(Lifetime lifetime, long place, Event event) {
     String text = Operation.text(event);
-    if (life.grant == null) {
+    if (lifetime.grant == null) {
       findings.add("attached to a lease that was never granted: " + text);
-    } else if (life.granted != null && place < life.granted.place()) {
-      findings.add("attached to a lease before its grant, " + life.granted + ": " + text);
+    } else if (lifetime.granted != null && place < lifetime.granted.place()) {
+      findings.add("attached to a lease before its grant, " + lifetime.granted + ": " + text);
     }
-    if (life.revoked != null && place > life.revoked.place()) {
-      findings.add("attached to a lease after its revocation, " + life.revoked + ": " + text);
+    if (lifetime.revoked != null && place > lifetime.revoked.place()) {
+      findings.add("attached to a lease after its revocation, " + lifetime.revoked + ": " + text);
     }
   }
 
@@ -99,7 +99,7 @@ final class LeaseRules {
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
           && code == Status.Code.NOT_FOUND
-          && leases(operation).noneMatch(id -> life(id).mayBeAway(operation))) {
+          && leases(operation).noneMatch(id -> lifetime(id).mayBeAbsent(operation))) {
         findings.add("an existing lease was not found: " + operation);
       }
     }
@@ -109,19 +109,20 @@ final class LeaseRules {
    * Returns the observed revocations. A "not found" shows a revocation if the grant had finished
    * and only one revocation was requested.
    */
-  List<Sighting> sightings(List<Operation> operations) {
-    List<Sighting> all = new ArrayList<>();
+  List<Observation> observations(List<Operation> operations) {
+    List<Observation> all = new ArrayList<>();
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
           && code == Status.Code.NOT_FOUND) {
-        List<Life> asked = leases(operation).distinct().map(this::life).toList();
-        Life only = asked.size() == 1 ? asked.getFirst() : null;
+        List<Lifetime> asked = leases(operation).distinct().map(this::lifetime).toList();
+        Lifetime only = asked.size() == 1 ? asked.getFirst() : null;
         if (only != null
             && only.revoked != null
             && only.granted != null
             && only.granted.operation().returned() < operation.invoked()
             && only.revokes.size() == 1) {
-          all.add(new Sighting(operation.returned(), only.revoked.place(), operation.toString()));
+          all.add(
+              new Observation(operation.returned(), only.revoked.place(), operation.toString()));
         }
       }
     }

@@ -11,10 +11,10 @@ final class Leases {
 
   private final List<Long> all = new ArrayList<>();
   private final List<Long> live = new ArrayList<>();
-  private final List<Long> ended = new ArrayList<>();
+  private final List<Long> revoked = new ArrayList<>();
 
   /** Returns an unused id for a grant. */
-  synchronized long create() {
+  synchronized long nextId() {
     long id = all.size() + 1L;
     all.add(id);
     live.add(id);
@@ -25,20 +25,20 @@ final class Leases {
   }
 
   /** Picks a lease to revoke, and marks it as revoked. */
-  synchronized long end(SplittableRandom random) {
-    long id = any(random);
+  synchronized long pickToRevoke(SplittableRandom random) {
+    long id = pick(random);
     if (live.remove(id)) {
-      ended.add(id);
-      if (ended.size() > KEPT_MAX) {
-        ended.removeFirst();
+      revoked.add(id);
+      if (revoked.size() > KEPT_MAX) {
+        revoked.removeFirst();
       }
     }
     return id;
   }
 
   /** Picks a live or, less often, a revoked lease. Returns 1 if there is none to pick. */
-  synchronized long any(SplittableRandom random) {
-    List<Long> from = ended.isEmpty() || random.nextInt(8) > 0 ? live : ended;
+  synchronized long pick(SplittableRandom random) {
+    List<Long> from = revoked.isEmpty() || random.nextInt(8) > 0 ? live : revoked;
     return from.isEmpty() ? 1 : from.get(random.nextInt(from.size()));
   }
 

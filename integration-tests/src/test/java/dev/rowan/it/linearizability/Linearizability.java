@@ -1,9 +1,9 @@
 package dev.rowan.it.linearizability;
 
 import com.google.protobuf.Message;
-import dev.rowan.it.linearizability.Operation.Answered;
-import dev.rowan.it.linearizability.Operation.Open;
 import dev.rowan.it.linearizability.Operation.Rejected;
+import dev.rowan.it.linearizability.Operation.Succeeded;
+import dev.rowan.it.linearizability.Operation.Unknown;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -73,41 +73,41 @@ final class Linearizability {
    * @param watched the revisions that watchers received, and when
    * @param compacted the highest revision in any compaction request; 0 for none
    */
-  static List<String> judge(
-      Log log, List<Operation> operations, List<Sighting> watched, long compacted) {
-    return new Linearizability(log, operations, compacted).judge(watched);
+  static List<String> check(
+      Log log, List<Operation> operations, List<Observation> watched, long compacted) {
+    return new Linearizability(log, operations, compacted).check(watched);
   }
 
-  private List<String> judge(List<Sighting> watched) {
+  private List<String> check(List<Observation> watched) {
     for (Operation operation : operations) {
-      if (operation.outcome() instanceof Answered(Message response)) {
-        answered(operation, response);
+      if (operation.outcome() instanceof Succeeded(Message response)) {
+        checkResponse(operation, response);
       }
     }
-    List<Sighting> sightings = new ArrayList<>(watched);
-    placed.forEach(one -> sightings.add(sighting(one)));
-    claims.explainTheRest(new RealTime(sightings, log.last()));
+    List<Observation> observations = new ArrayList<>(watched);
+    placed.forEach(one -> observations.add(observation(one)));
+    claims.assignUnknownWrites(new RealTime(observations, log.last()));
     for (Operation operation : operations) {
       Long revision = claims.revisionOf(operation);
-      if (operation.outcome() instanceof Open && revision != null) {
+      if (operation.outcome() instanceof Unknown && revision != null) {
         placed.add(new Placed(operation, revision, true));
       }
     }
     LeaseRules leases = new LeaseRules(operations, placed, findings);
     leases.checkAttachments(log);
     leases.checkRejections(operations);
-    sightings.addAll(leases.sightings(operations));
-    checkOrder(new RealTime(sightings, log.last()));
+    observations.addAll(leases.observations(operations));
+    checkOrder(new RealTime(observations, log.last()));
     checkRejections();
     return findings;
   }
 
-  private static Sighting sighting(Placed one) {
-    return new Sighting(one.operation().returned(), one.place(), one.operation().toString());
+  private static Observation observation(Placed one) {
+    return new Observation(one.operation().returned(), one.place(), one.operation().toString());
   }
 
-  private void answered(Operation operation, Message response) {
-    long revision = Answers.revision(response);
+  private void checkResponse(Operation operation, Message response) {
+    long revision = Responses.revision(response);
     if (!log.has(revision)) {
       findings.add(
           "the log ends at %d, before this response's revision: %s"
@@ -116,15 +116,15 @@ final class Linearizability {
     }
     boolean wrote = claims.wrote(operation, revision);
     placed.add(new Placed(operation, revision, wrote));
-    Model.Result right = Model.apply(operation.request(), log, wrote ? revision - 1 : revision);
-    if (!right.response().equals(Answers.plain(response))) {
+    Model.Result expected = Model.apply(operation.request(), log, wrote ? revision - 1 : revision);
+    if (!expected.response().equals(Responses.normalize(response))) {
       findings.add(
           "wrong response; expected {%s}: %s"
-              .formatted(Operation.text(right.response()), operation));
-    } else if (!right.events().equals(wrote ? log.events(revision) : List.of())) {
+              .formatted(Operation.text(expected.response()), operation));
+    } else if (!expected.events().equals(wrote ? log.events(revision) : List.of())) {
       findings.add(
           "wrong events in the log: revision %d has %s; expected %s: %s"
-              .formatted(revision, log.events(revision), right.events(), operation));
+              .formatted(revision, log.events(revision), expected.events(), operation));
     }
   }
 
@@ -132,12 +132,12 @@ final class Linearizability {
     time.check(placed.stream().filter(one -> !one.operation().serializable()).toList(), findings);
     Map<String, List<Placed>> byInstance =
         placed.stream()
-            .filter(one -> one.operation().outcome() instanceof Answered)
+            .filter(one -> one.operation().outcome() instanceof Succeeded)
             .filter(one -> !one.operation().instance().isEmpty())
             .collect(Collectors.groupingBy(one -> one.operation().instance()));
     for (List<Placed> own : byInstance.values()) {
-      List<Sighting> sightings = own.stream().map(Linearizability::sighting).toList();
-      new RealTime(sightings, log.last())
+      List<Observation> observations = own.stream().map(Linearizability::observation).toList();
+      new RealTime(observations, log.last())
           .check(own.stream().filter(one -> one.operation().serializable()).toList(), findings);
     }
   }

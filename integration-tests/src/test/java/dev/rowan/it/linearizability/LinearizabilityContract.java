@@ -31,12 +31,12 @@ abstract class LinearizabilityContract {
   };
 
   /** The longest single run. A run keeps everything that it records in memory. */
-  private static final int HISTORY_SECONDS_MAX = 90;
+  private static final int RUN_SECONDS_MAX = 90;
 
   private static final int FINDINGS_SHOWN_MAX = 20;
 
   /** The default duration of the clients and faults. Setup and the final checks take extra time. */
-  abstract int usualSeconds();
+  abstract int defaultSeconds();
 
   /** Whether a run continues until each fault has occurred once. */
   boolean eachFault() {
@@ -49,14 +49,14 @@ abstract class LinearizabilityContract {
   @TestFactory
   Stream<DynamicTest> everyHistoryIsLinearizableAndWatchedCompletely() {
     long first = Long.getLong("rowan.linearizability.seed", System.nanoTime());
-    int seconds = Integer.getInteger("rowan.linearizability.seconds", usualSeconds());
-    int histories = Math.ceilDiv(seconds, HISTORY_SECONDS_MAX);
-    return IntStream.range(0, histories)
+    int seconds = Integer.getInteger("rowan.linearizability.seconds", defaultSeconds());
+    int runs = Math.ceilDiv(seconds, RUN_SECONDS_MAX);
+    return IntStream.range(0, runs)
         .mapToObj(i -> first + i)
         .map(seed ->
             DynamicTest.dynamicTest(
                 "-Drowan.linearizability.seed=" + seed,
-                () -> run(seed, Duration.ofSeconds(seconds).dividedBy(histories))));
+                () -> run(seed, Duration.ofSeconds(seconds).dividedBy(runs))));
   }
 
   private void run(long seed, Duration time)
@@ -65,14 +65,14 @@ abstract class LinearizabilityContract {
     SplittableRandom random = new SplittableRandom(seed);
     boolean compacting = Boolean.getBoolean("rowan.linearizability.compact");
     try (Subject subject = start()) {
-      Trial trial = new Trial(subject, random, compacting);
-      List<String> findings = trial.run(time, eachFault());
+      RandomRun run = new RandomRun(subject, random, compacting);
+      List<String> findings = run.run(time, eachFault());
       if (!findings.isEmpty()) {
         Path folder = Server.newFolder("linearizability");
         Files.write(folder.resolve("findings"), findings);
         Files.write(
             folder.resolve("operations"),
-            trial.operations().stream().map(Operation::toString).toList());
+            run.operations().stream().map(Operation::toString).toList());
         assertThat(findings.subList(0, Math.min(findings.size(), FINDINGS_SHOWN_MAX)))
             .as("-Drowan.linearizability.seed=%d, details in %s", seed, folder)
             .isEmpty();

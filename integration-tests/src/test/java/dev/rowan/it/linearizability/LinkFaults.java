@@ -20,37 +20,41 @@ final class LinkFaults {
     IntSupplier leader = quorum::leader;
     IntSupplier follower = quorum::follower;
     return List.of(
-        faults.one("the leader is cut off", leader, faults::cutOff),
-        faults.one("a follower is cut off", follower, faults::cutOff),
-        faults.one("the leader receives nothing", leader, faults::deafen),
-        faults.one("a follower receives nothing", follower, faults::deafen),
-        faults.one("the leader can't send", leader, faults::mute),
-        faults.one("a follower can't send", follower, faults::mute),
-        faults.two("the leader and a follower are partitioned", true, true),
-        faults.two("the leader can't send to a follower", true, false),
-        faults.two("a follower can't send to the leader", false, true),
-        faults.one("the leader is slow", leader, member -> faults.both(member, Mode.DELAY)),
-        faults.one("a follower is flaky", follower, member -> faults.both(member, Mode.FLAKY)),
-        faults.all("all links are flaky", Mode.FLAKY),
-        faults.all("all links are blocked", Mode.HOLD),
-        faults.all("all links are slow", Mode.DELAY),
-        Fault.at("all connections are cut", faults.network::cut));
+        faults.onMember("the leader is cut off", leader, faults::cutOff),
+        faults.onMember("a follower is cut off", follower, faults::cutOff),
+        faults.onMember("the leader receives nothing", leader, faults::blockInbound),
+        faults.onMember("a follower receives nothing", follower, faults::blockInbound),
+        faults.onMember("the leader can't send", leader, faults::blockOutbound),
+        faults.onMember("a follower can't send", follower, faults::blockOutbound),
+        faults.betweenPair("the leader and a follower are partitioned", true, true),
+        faults.betweenPair("the leader can't send to a follower", true, false),
+        faults.betweenPair("a follower can't send to the leader", false, true),
+        faults.onMember(
+            "the leader is slow", leader, member -> faults.setBothDirections(member, Mode.DELAY)),
+        faults.onMember(
+            "a follower is flaky",
+            follower,
+            member -> faults.setBothDirections(member, Mode.FLAKY)),
+        faults.onAllLinks("all links are flaky", Mode.FLAKY),
+        faults.onAllLinks("all links are blocked", Mode.HOLD),
+        faults.onAllLinks("all links are slow", Mode.DELAY),
+        Fault.momentary("all connections are cut", faults.network::cut));
   }
 
   private void cutOff(int member) {
-    both(member, Mode.HOLD);
+    setBothDirections(member, Mode.HOLD);
   }
 
-  private void both(int member, Mode mode) {
+  private void setBothDirections(int member, Mode mode) {
     network.setOut(member, mode);
     network.setIn(member, mode);
   }
 
-  private void deafen(int member) {
+  private void blockInbound(int member) {
     network.setIn(member, Mode.HOLD);
   }
 
-  private void mute(int member) {
+  private void blockOutbound(int member) {
     network.setOut(member, Mode.HOLD);
   }
 
@@ -58,8 +62,8 @@ final class LinkFaults {
     network.setAll(Mode.PASS);
   }
 
-  private Fault one(String name, IntSupplier which, IntConsumer what) {
-    return Fault.of(
+  private Fault onMember(String name, IntSupplier which, IntConsumer what) {
+    return Fault.deferred(
         name,
         () -> {
           int member = which.getAsInt();
@@ -72,8 +76,8 @@ final class LinkFaults {
    * Blocks one or both directions between the leader and a follower. Both still reach the third
    * member.
    */
-  private Fault two(String name, boolean fromLeader, boolean toLeader) {
-    return Fault.of(
+  private Fault betweenPair(String name, boolean fromLeader, boolean toLeader) {
+    return Fault.deferred(
         name,
         () -> {
           int leader = quorum.leader();
@@ -88,7 +92,7 @@ final class LinkFaults {
         });
   }
 
-  private Fault all(String name, Mode mode) {
+  private Fault onAllLinks(String name, Mode mode) {
     return new Fault(name, () -> network.setAll(mode), this::heal);
   }
 }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.it.AgentJar;
 import dev.rowan.it.Server;
-import dev.rowan.it.agent.Dials;
+import dev.rowan.it.agent.FaultSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,7 +25,7 @@ final class MachineFaults {
   private static final Duration JUMP = Duration.ofDays(30);
 
   /** Tolerance for a member's clock. Far less than a jump, and more than a response takes. */
-  private static final Duration EXACT = Duration.ofMinutes(2);
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(2);
 
   private static final Duration FORCE = Duration.ofMillis(300);
   private static final Duration COMMIT = Duration.ofMillis(20);
@@ -37,17 +37,17 @@ final class MachineFaults {
   private static final Duration FORCED_MAX = Duration.ofSeconds(20);
 
   private final Path folder = Server.newFolder("dials");
-  private final List<Dials> dials =
-      Stream.of("0", "1", "2").map(name -> Dials.open(folder.resolve(name))).toList();
+  private final List<FaultSettings> settings =
+      Stream.of("0", "1", "2").map(name -> FaultSettings.open(folder.resolve(name))).toList();
   private final Quorum quorum;
 
   /** Starts a quorum without active faults. */
   MachineFaults(String... flags) {
     quorum =
-        Quorum.of((seat, cluster, state) ->
+        Quorum.of((slot, cluster, state) ->
             Quorum.rowan(
-                AgentJar.flags(folder.resolve(Integer.toString(seat.number()))),
-                seat,
+                AgentJar.flags(folder.resolve(Integer.toString(slot.number()))),
+                slot,
                 cluster,
                 state,
                 flags));
@@ -61,14 +61,14 @@ final class MachineFaults {
     IntSupplier leader = quorum::leader;
     IntSupplier follower = quorum::follower;
     return List.of(
-        clocks("the leader's clock jumps ahead", only(leader, JUMP)),
-        clocks("the leader's clock jumps back", only(leader, JUMP.negated())),
-        clocks("a follower's clock jumps ahead", only(follower, JUMP)),
-        clocks("all clocks jump apart", () -> number -> JUMP.multipliedBy(number - 1L)),
-        disks("the leader's disk is slow", FORCE, leader),
-        disks("a follower's disk is slow", FORCE, follower),
-        disks("the leader's disk hangs", HANG, leader),
-        allDisks());
+        clockFault("the leader's clock jumps ahead", only(leader, JUMP)),
+        clockFault("the leader's clock jumps back", only(leader, JUMP.negated())),
+        clockFault("a follower's clock jumps ahead", only(follower, JUMP)),
+        clockFault("all clocks jump apart", () -> number -> JUMP.multipliedBy(number - 1L)),
+        diskFault("the leader's disk is slow", FORCE, leader),
+        diskFault("a follower's disk is slow", FORCE, follower),
+        diskFault("the leader's disk hangs", HANG, leader),
+        allDisksFault());
   }
 
   /** Chooses the clock offset of each member. */
@@ -84,63 +84,63 @@ final class MachineFaults {
   }
 
   /** All members must keep serving during a clock fault. */
-  private Fault clocks(String name, Offsets offsets) {
-    return Fault.of(
+  private Fault clockFault(String name, Offsets offsets) {
+    return Fault.deferred(
         name,
         () -> {
           IntFunction<Duration> chosen = offsets.choose();
           return new Fault(
-                  IntStream.range(0, dials.size()).mapToObj(chosen).toList().toString(),
-                  () -> set(chosen),
-                  () -> each(one -> one.clock(Duration.ZERO)))
+                  IntStream.range(0, settings.size()).mapToObj(chosen).toList().toString(),
+                  () -> setAndVerifyClocks(chosen),
+                  () -> onAllMembers(one -> one.setClockOffset(Duration.ZERO)))
               .sparing(quorum.instances());
         });
   }
 
-  private void set(IntFunction<Duration> offsets) {
-    for (int i = 0; i < dials.size(); i++) {
-      dials.get(i).clock(offsets.apply(i));
+  private void setAndVerifyClocks(IntFunction<Duration> offsets) {
+    for (int i = 0; i < settings.size(); i++) {
+      settings.get(i).setClockOffset(offsets.apply(i));
       Instant expected = Instant.now().plus(offsets.apply(i));
-      assertThat(quorum.instance(i).date())
+      assertThat(quorum.instance(i).wallClock())
           .as("the time at " + quorum.instance(i))
-          .isBetween(expected.minus(EXACT), expected.plus(EXACT));
+          .isBetween(expected.minus(CLOCK_TOLERANCE), expected.plus(CLOCK_TOLERANCE));
     }
   }
 
-  private Fault disks(String name, Duration force, IntSupplier which) {
-    return Fault.of(
+  private Fault diskFault(String name, Duration force, IntSupplier which) {
+    return Fault.deferred(
         name,
         () -> {
           int member = which.getAsInt();
-          Dials slow = dials.get(member);
-          long before = slow.forces();
+          FaultSettings slow = settings.get(member);
+          long before = slow.delayedForces();
           return new Fault(
                   "member " + member,
-                  () -> slow.disk(force, COMMIT),
+                  () -> slow.setDiskDelays(force, COMMIT),
                   () -> {
-                    await(name).atMost(FORCED_MAX).until(() -> slow.forces() > before);
-                    slow.disk(Duration.ZERO, Duration.ZERO);
+                    await(name).atMost(FORCED_MAX).until(() -> slow.delayedForces() > before);
+                    slow.setDiskDelays(Duration.ZERO, Duration.ZERO);
                   })
               .sparing(quorum.others(member));
         });
   }
 
-  private Fault allDisks() {
+  private Fault allDisksFault() {
     return new Fault(
         "all disks are slow",
-        () -> each(one -> one.disk(FORCE, COMMIT)),
-        () -> each(one -> one.disk(Duration.ZERO, Duration.ZERO)),
+        () -> onAllMembers(one -> one.setDiskDelays(FORCE, COMMIT)),
+        () -> onAllMembers(one -> one.setDiskDelays(Duration.ZERO, Duration.ZERO)),
         quorum::instances);
   }
 
   /** Adds a delay to each fsync of these members. */
   void slowDown(Duration force, List<Instance> members) {
     for (Instance member : members) {
-      dials.get(quorum.instances().indexOf(member)).disk(force, Duration.ZERO);
+      settings.get(quorum.instances().indexOf(member)).setDiskDelays(force, Duration.ZERO);
     }
   }
 
-  private void each(Consumer<Dials> turn) {
-    dials.forEach(turn);
+  private void onAllMembers(Consumer<FaultSettings> change) {
+    settings.forEach(change);
   }
 }

@@ -5,7 +5,7 @@ import dev.rowan.harness.MariaDbServer;
 /** Rowan over MariaDB. */
 final class MariaDbLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

@@ -28,67 +28,67 @@ final class MemberFaults {
   static List<Fault> of(Quorum quorum) {
     MemberFaults faults = new MemberFaults(quorum);
     return List.of(
-        Fault.at("a follower is replaced", () -> faults.replace(quorum.follower())),
-        Fault.at("the leader is replaced", () -> faults.replace(quorum.leader())),
-        Fault.at("the leader is replaced in a quorum of four", faults::growAndShrink),
-        Fault.at("leadership moves", faults::moveLeader));
+        Fault.momentary("a follower is replaced", () -> faults.replace(quorum.follower())),
+        Fault.momentary("the leader is replaced", () -> faults.replace(quorum.leader())),
+        Fault.momentary("the leader is replaced in a quorum of four", faults::growAndShrink),
+        Fault.momentary("leadership moves", faults::moveLeader));
   }
 
   /** Removes the member in a slot, then adds a new one. The quorum has two members in between. */
-  static void replace(Quorum quorum, int seat) {
-    new MemberFaults(quorum).replace(seat);
+  static void replace(Quorum quorum, int slot) {
+    new MemberFaults(quorum).replace(slot);
   }
 
-  private void replace(int seat) {
-    int asked = quorum.another(seat);
-    remove(asked, seat);
-    add(asked, seat);
+  private void replace(int slot) {
+    int via = quorum.another(slot);
+    remove(via, slot);
+    add(via, slot);
   }
 
   /** Adds a fourth member, replaces the leader, and removes the fourth member again. */
   private void growAndShrink() {
     int leader = quorum.leader();
-    int asked = quorum.another(leader);
-    add(asked, Quorum.SPARE);
+    int via = quorum.another(leader);
+    add(via, Quorum.SPARE);
     replace(leader);
     remove(quorum.another(leader), Quorum.SPARE);
   }
 
-  private void remove(int asked, int seat) {
-    long id = id(asked, seat).orElseThrow();
+  private void remove(int via, int slot) {
+    long id = id(via, slot).orElseThrow();
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-    until(
-        "member " + seat + " is removed",
-        asked,
+    retryUntil(
+        "member " + slot + " is removed",
+        via,
         client -> client.cluster().memberRemove(request),
-        () -> id(asked, seat).isEmpty());
-    quorum.leave(seat);
+        () -> id(via, slot).isEmpty());
+    quorum.destroy(slot);
   }
 
-  private void add(int asked, int seat) {
+  private void add(int via, int slot) {
     MemberAddRequest request =
         MemberAddRequest.newBuilder()
-            .addPeerURLs(quorum.seat(seat).peerUrl())
+            .addPeerURLs(quorum.slot(slot).peerUrl())
             .setIsLearner(true)
             .build();
-    until(
-        "member " + seat + " is added",
-        asked,
+    retryUntil(
+        "member " + slot + " is added",
+        via,
         client -> client.cluster().memberAdd(request),
-        () -> id(asked, seat).isPresent());
-    quorum.join(seat);
-    promote(asked, seat);
+        () -> id(via, slot).isPresent());
+    quorum.join(slot);
+    promote(via, slot);
   }
 
   /** Retries, because the leader rejects a promotion until the learner has caught up. */
-  private void promote(int asked, int seat) {
-    long id = id(asked, seat).orElseThrow();
+  private void promote(int via, int slot) {
+    long id = id(via, slot).orElseThrow();
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
-    until(
-        "member " + seat + " is promoted",
-        asked,
+    retryUntil(
+        "member " + slot + " is promoted",
+        via,
         client -> client.cluster().memberPromote(request),
-        () -> find(asked, seat).filter(member -> !member.getIsLearner()).isPresent());
+        () -> find(via, slot).filter(member -> !member.getIsLearner()).isPresent());
   }
 
   private void moveLeader() {
@@ -107,12 +107,12 @@ final class MemberFaults {
   /**
    * Retries until the condition holds. A response may be lost, or a change temporarily rejected.
    */
-  private void until(String what, int asked, Consumer<Client> request, Holds holds) {
+  private void retryUntil(String what, int via, Consumer<Client> request, Holds holds) {
     await(what)
         .atMost(CHANGE_MAX)
         .pollInterval(Duration.ofMillis(100))
         .until(() -> {
-          try (Client client = quorum.instance(asked).client()) {
+          try (Client client = quorum.instance(via).client()) {
             request.accept(client);
           } catch (StatusRuntimeException e) {
             System.out.println("  " + what + ": " + e.getStatus());
@@ -126,24 +126,24 @@ final class MemberFaults {
     boolean asExpected();
   }
 
-  private Optional<Long> id(int asked, int seat) {
-    return find(asked, seat).map(Member::getID);
+  private Optional<Long> id(int via, int slot) {
+    return find(via, slot).map(Member::getID);
   }
 
   /** Finds a slot's member in another member's linearizable member list. */
-  private Optional<Member> find(int asked, int seat) {
-    String url = quorum.seat(seat).peerUrl();
+  private Optional<Member> find(int via, int slot) {
+    String url = quorum.slot(slot).peerUrl();
     return await("the list of members")
         .atMost(CHANGE_MAX)
         .ignoreException(StatusRuntimeException.class)
-        .until(() -> members(asked), list -> !list.isEmpty())
+        .until(() -> members(via), list -> !list.isEmpty())
         .stream()
         .filter(member -> member.getPeerURLsList().contains(url))
         .findAny();
   }
 
-  private List<Member> members(int asked) {
-    try (Client client = quorum.instance(asked).client()) {
+  private List<Member> members(int via) {
+    try (Client client = quorum.instance(via).client()) {
       return client
           .cluster()
           .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())

@@ -1,7 +1,7 @@
 package dev.rowan.it.linearizability;
 
 import dev.rowan.it.linearizability.Flow.Mode;
-import dev.rowan.it.linearizability.Proxy.Way;
+import dev.rowan.it.linearizability.Proxy.Route;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,18 +41,18 @@ final class Network implements AutoCloseable {
             .toList();
     for (int i = 0; i < members; i++) {
       int called = i;
-      proxies.add(Proxy.to(listen.get(i), connection -> way(connection, called)));
+      proxies.add(Proxy.to(listen.get(i), connection -> route(connection, called)));
     }
   }
 
-  private Optional<Way> way(Socket connection, int called) {
+  private Optional<Route> route(Socket connection, int called) {
     return Sockets.otherEnd(connection)
         .flatMap(name ->
             IntStream.range(0, flows.size())
                 .filter(member -> Sockets.has(pids.applyAsLong(member), name))
                 .boxed()
                 .findAny())
-        .map(caller -> new Way(flows.get(caller).get(called), flows.get(called).get(caller)));
+        .map(caller -> new Route(flows.get(caller).get(called), flows.get(called).get(caller)));
   }
 
   /** The proxy port through which the others reach a member. */

@@ -9,8 +9,8 @@ import io.grpc.Status;
  * One client request and its outcome.
  *
  * @param id the operation's number in the run
- * @param instance the instance and its start, from {@link Instance#life}; empty if the instance
- *     restarted during the call
+ * @param instance the instance and its start, from {@link Instance#incarnation}; empty if the
+ *     instance restarted during the call
  * @param invoked when the request was sent, in {@link System#nanoTime}
  * @param returned when the response arrived; {@link Long#MAX_VALUE} if the outcome is unknown
  */
@@ -22,13 +22,13 @@ record Operation(
   sealed interface Outcome {}
 
   /** The request succeeded with this response. */
-  record Answered(Message response) implements Outcome {}
+  record Succeeded(Message response) implements Outcome {}
 
   /** The request had no effect, and never will. */
   record Rejected(Status.Code code, String text) implements Outcome {}
 
   /** The request may have taken effect, or may still do so. */
-  record Open(String status) implements Outcome {}
+  record Unknown(String status) implements Outcome {}
 
   /** Whether this is a serializable read, which may return an older state. */
   boolean serializable() {
@@ -39,9 +39,9 @@ record Operation(
   public String toString() {
     String told =
         switch (outcome) {
-          case Answered(Message response) -> text(response);
+          case Succeeded(Message response) -> text(response);
           case Rejected(Status.Code code, String text) -> code + " " + text;
-          case Open(String status) -> "unknown, " + status;
+          case Unknown(String status) -> "unknown, " + status;
         };
     return "#%d %s{%s} at %s from %d to %s: %s"
         .formatted(

@@ -5,7 +5,7 @@ import dev.rowan.harness.PostgresServer;
 /** Rowan over PostgreSQL. */
 final class PostgresLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 20;
   }
 

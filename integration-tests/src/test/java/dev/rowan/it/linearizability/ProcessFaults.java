@@ -20,15 +20,15 @@ final class ProcessFaults {
   static List<Fault> of(Quorum quorum) {
     ProcessFaults faults = new ProcessFaults(quorum);
     return List.of(
-        faults.one("kill the leader", quorum::leader, Instance::killed),
-        faults.one("kill a follower", quorum::follower, Instance::killed),
-        faults.one("suspend the leader", quorum::leader, Instance::suspended),
-        faults.one("suspend a follower", quorum::follower, Instance::suspended),
-        faults.allKilled());
+        faults.onMember("kill the leader", quorum::leader, Instance::killFault),
+        faults.onMember("kill a follower", quorum::follower, Instance::killFault),
+        faults.onMember("suspend the leader", quorum::leader, Instance::suspendFault),
+        faults.onMember("suspend a follower", quorum::follower, Instance::suspendFault),
+        faults.killAllFault());
   }
 
-  private Fault one(String name, IntSupplier which, Function<Instance, Fault> what) {
-    return Fault.of(
+  private Fault onMember(String name, IntSupplier which, Function<Instance, Fault> what) {
+    return Fault.deferred(
         name,
         () -> {
           int number = which.getAsInt();
@@ -40,21 +40,21 @@ final class ProcessFaults {
    * Kills all members, and kills them again as soon as they are ready. They restart in parallel,
    * because no member is ready until another one runs.
    */
-  private Fault allKilled() {
-    List<Fault> each = quorum.instances().stream().map(Instance::killed).toList();
+  private Fault killAllFault() {
+    List<Fault> each = quorum.instances().stream().map(Instance::killFault).toList();
     return new Fault(
         "kill all members",
         () -> {
           for (int i = 1; i < KILLS_IN_A_ROW; i++) {
-            atOnce(each, Fault::begin);
-            atOnce(each, Fault::end);
+            inParallel(each, Fault::begin);
+            inParallel(each, Fault::end);
           }
-          atOnce(each, Fault::begin);
+          inParallel(each, Fault::begin);
         },
-        () -> atOnce(each, Fault::end));
+        () -> inParallel(each, Fault::end));
   }
 
-  private static void atOnce(List<Fault> faults, Function<Fault, Runnable> what) {
+  private static void inParallel(List<Fault> faults, Function<Fault, Runnable> what) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       faults.stream()
           .map(fault -> CompletableFuture.runAsync(what.apply(fault), threads))

@@ -26,16 +26,16 @@ final class Proxy implements AutoCloseable {
 
   private final int target;
   private final ServerSocket listener;
-  private final Function<Socket, Optional<Way>> ways;
+  private final Function<Socket, Optional<Route>> routes;
   private final Set<Link> links = ConcurrentHashMap.newKeySet();
 
   /** The flows for the two directions of a connection. */
-  record Way(Flow requests, Flow answers) {}
+  record Route(Flow requests, Flow responses) {}
 
-  private Proxy(int target, ServerSocket listener, Function<Socket, Optional<Way>> ways) {
+  private Proxy(int target, ServerSocket listener, Function<Socket, Optional<Route>> routes) {
     this.target = target;
     this.listener = listener;
-    this.ways = ways;
+    this.routes = routes;
   }
 
   /** Two connected sockets. */
@@ -57,13 +57,13 @@ final class Proxy implements AutoCloseable {
   /**
    * Listens on a free loopback port, and forwards connections to the target port.
    *
-   * @param ways returns the flows for an accepted connection; empty closes the connection
+   * @param routes returns the flows for an accepted connection; empty closes the connection
    */
-  static Proxy to(int target, Function<Socket, Optional<Way>> ways) {
+  static Proxy to(int target, Function<Socket, Optional<Route>> routes) {
     try {
       ServerSocket listener =
           new ServerSocket(Ports.free(), BACKLOG, InetAddress.getLoopbackAddress());
-      Proxy proxy = new Proxy(target, listener, ways);
+      Proxy proxy = new Proxy(target, listener, routes);
       Thread.ofVirtual().name("proxy").start(proxy::accept);
       return proxy;
     } catch (IOException e) {
@@ -72,8 +72,8 @@ final class Proxy implements AutoCloseable {
   }
 
   /** Starts a proxy whose connections all share the same flows. */
-  static Proxy to(int target, Way way) {
-    return to(target, _ -> Optional.of(way));
+  static Proxy to(int target, Route route) {
+    return to(target, _ -> Optional.of(route));
   }
 
   int port() {
@@ -81,18 +81,18 @@ final class Proxy implements AutoCloseable {
   }
 
   /** The faults of the shared flows, and a fault that cuts all connections. */
-  List<Fault> faults(Way way) {
+  List<Fault> faults(Route route) {
     return List.of(
-        cut(),
-        new Fault("network DELAY", () -> set(way, Mode.DELAY), () -> set(way, Mode.PASS)),
-        new Fault("network HOLD", () -> set(way, Mode.HOLD), () -> set(way, Mode.PASS)),
-        fault("network loses responses", way.answers(), Mode.LOSE),
-        fault("network loses requests", way.requests(), Mode.HALVE));
+        cutFault(),
+        new Fault("network DELAY", () -> set(route, Mode.DELAY), () -> set(route, Mode.PASS)),
+        new Fault("network HOLD", () -> set(route, Mode.HOLD), () -> set(route, Mode.PASS)),
+        fault("network loses responses", route.responses(), Mode.LOSE),
+        fault("network loses requests", route.requests(), Mode.HALVE));
   }
 
-  private static void set(Way way, Mode mode) {
-    way.requests().set(mode);
-    way.answers().set(mode);
+  private static void set(Route route, Mode mode) {
+    route.requests().set(mode);
+    route.responses().set(mode);
   }
 
   private static Fault fault(String name, Flow flow, Mode wrong) {
@@ -100,8 +100,8 @@ final class Proxy implements AutoCloseable {
   }
 
   /** Returns a fault that cuts every connection. */
-  Fault cut() {
-    return Fault.at("network cut", this::cutAll);
+  Fault cutFault() {
+    return Fault.momentary("network cut", this::cutAll);
   }
 
   void cutAll() {
@@ -122,22 +122,24 @@ final class Proxy implements AutoCloseable {
   }
 
   private void serve(Link link) {
-    Way way = ways.apply(link.client).orElse(null);
-    if (way == null) {
-      end(link);
+    Route route = routes.apply(link.client).orElse(null);
+    if (route == null) {
+      disconnect(link);
       return;
     }
     try {
-      way.requests.await();
+      route.requests.awaitNotHeld();
       link.server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
       link.client.setTcpNoDelay(true);
       link.server.setTcpNoDelay(true);
     } catch (IOException | InterruptedException e) {
-      end(link);
+      disconnect(link);
       return;
     }
-    Thread.ofVirtual().name("proxy").start(() -> pump(link, link.server, link.client, way.answers));
-    pump(link, link.client, link.server, way.requests);
+    Thread.ofVirtual()
+        .name("proxy")
+        .start(() -> pump(link, link.server, link.client, route.responses));
+    pump(link, link.client, link.server, route.requests);
   }
 
   /** Copies bytes in one direction. A flow that holds bytes back also holds back the close. */
@@ -153,11 +155,11 @@ final class Proxy implements AutoCloseable {
           break;
         }
       }
-      flow.await();
+      flow.awaitNotHeld();
     } catch (IOException | InterruptedException e) {
       // One side has closed, so the other is closed too.
     } finally {
-      end(link);
+      disconnect(link);
     }
   }
 
@@ -170,7 +172,7 @@ final class Proxy implements AutoCloseable {
     }
   }
 
-  private void end(Link link) {
+  private void disconnect(Link link) {
     links.remove(link);
     link.cut();
   }

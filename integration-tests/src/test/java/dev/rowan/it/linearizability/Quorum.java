@@ -31,31 +31,31 @@ final class Quorum implements AutoCloseable {
 
   private static final Duration ELECTION_MAX = Duration.ofSeconds(60);
 
-  private final Seat.Start start;
+  private final Slot.Start start;
 
   /** The servers by slot number. The network's threads read it at any time. */
   private final Map<Integer, Server> servers = new ConcurrentSkipListMap<>();
 
   private final Network network;
-  private final List<Seat> seats;
+  private final List<Slot> slots;
   private final List<Instance> instances = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom();
 
-  private Quorum(Seat.Start start) {
+  private Quorum(Slot.Start start) {
     this.start = start;
     List<Integer> listen = Stream.generate(Ports::free).limit(SPARE + 1).toList();
     network = new Network(listen, this::pid);
-    seats =
+    slots =
         IntStream.rangeClosed(0, SPARE)
             .mapToObj(i ->
-                new Seat(i, Ports.free(), listen.get(i), "http://127.0.0.1:" + network.port(i)))
+                new Slot(i, Ports.free(), listen.get(i), "http://127.0.0.1:" + network.port(i)))
             .toList();
     String cluster =
-        seats.subList(0, MEMBERS).stream().map(Seat::listed).collect(Collectors.joining(","));
-    for (Seat seat : seats.subList(0, MEMBERS)) {
-      Server server = start.member(seat, cluster, "new");
-      servers.put(seat.number(), server);
-      instances.add(new Instance(seat.number(), server));
+        slots.subList(0, MEMBERS).stream().map(Slot::clusterEntry).collect(Collectors.joining(","));
+    for (Slot slot : slots.subList(0, MEMBERS)) {
+      Server server = start.member(slot, cluster, "new");
+      servers.put(slot.number(), server);
+      instances.add(new Instance(slot.number(), server));
     }
     try {
       servers.values().forEach(server -> server.process().awaitReady());
@@ -65,31 +65,31 @@ final class Quorum implements AutoCloseable {
     }
   }
 
-  private long pid(int seat) {
-    Server server = servers.get(seat);
+  private long pid(int slot) {
+    Server server = servers.get(slot);
     return server == null ? 0 : server.process().pid();
   }
 
   /** Starts the members with the given function, and waits until all are ready. */
-  static Quorum of(Seat.Start start) {
+  static Quorum of(Slot.Start start) {
     return new Quorum(start);
   }
 
   /** Starts a quorum of Rowan members. */
   static Quorum ofRowan(String... flags) {
-    return of((seat, cluster, state) -> rowan(Rowan.OPTIMISED, seat, cluster, state, flags));
+    return of((slot, cluster, state) -> rowan(Rowan.OPTIMISED, slot, cluster, state, flags));
   }
 
   /** Starts a Rowan member with additional JVM flags. */
-  static Server rowan(List<String> jvm, Seat seat, String cluster, String state, String... flags) {
-    return Rowan.member(jvm, seat.name(), seat.port(), seat.listen(), cluster, with(state, flags));
+  static Server rowan(List<String> jvm, Slot slot, String cluster, String state, String... flags) {
+    return Rowan.member(jvm, slot.name(), slot.port(), slot.listen(), cluster, with(state, flags));
   }
 
   /** Starts a quorum of etcd members. */
   static Quorum ofEtcd(String... flags) {
-    return of((seat, cluster, state) ->
+    return of((slot, cluster, state) ->
         Etcd.member(
-            seat.name(), seat.port(), seat.listen(), cluster, seat.peerUrl(), with(state, flags)));
+            slot.name(), slot.port(), slot.listen(), cluster, slot.peerUrl(), with(state, flags)));
   }
 
   private static String[] with(String state, String... flags) {
@@ -122,12 +122,12 @@ final class Quorum implements AutoCloseable {
     return network;
   }
 
-  Seat seat(int number) {
-    return seats.get(number);
+  Slot slot(int number) {
+    return slots.get(number);
   }
 
   /** Kills the member in a slot, and deletes its data. */
-  void leave(int number) {
+  void destroy(int number) {
     Server gone = servers.remove(number);
     if (gone != null) {
       gone.close();
@@ -141,13 +141,13 @@ final class Quorum implements AutoCloseable {
     String cluster =
         Stream.concat(servers.keySet().stream(), Stream.of(number))
             .sorted()
-            .map(member -> seats.get(member).listed())
+            .map(member -> slots.get(member).clusterEntry())
             .collect(Collectors.joining(","));
-    Server server = start.member(seats.get(number), cluster, "existing");
+    Server server = start.member(slots.get(number), cluster, "existing");
     servers.put(number, server);
     server.process().awaitReady();
     if (number < MEMBERS) {
-      instances.get(number).become(server);
+      instances.get(number).replaceServer(server);
     }
   }
 

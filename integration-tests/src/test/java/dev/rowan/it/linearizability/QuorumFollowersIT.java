@@ -112,9 +112,9 @@ final class QuorumFollowersIT {
   @Test
   void newMemberTakesOverTheStoreWhileWritesGoOn() throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
-      int seat = quorum.follower();
+      int slot = quorum.follower();
 
-      catchUp(quorum, seat, () -> MemberFaults.replace(quorum, seat));
+      catchUp(quorum, slot, () -> MemberFaults.replace(quorum, slot));
     }
   }
 
@@ -167,7 +167,7 @@ final class QuorumFollowersIT {
           assertThat(other.kv().range(Requests.get("end").build()).getCount()).isOne();
         }
       }
-      assertThat(LastHashes.check(quorum.subject(List.of()), revision)).isEmpty();
+      assertThat(FinalHashCheck.check(quorum.subject(List.of()), revision)).isEmpty();
     }
   }
 }

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
  * have wrong clocks. {@code -Drowan.linearizability.seconds} sets the duration.
  */
 final class QuorumLeaseIT {
-  private static final int LESSEES = 6;
-  private static final int USUAL_SECONDS = 15;
+  private static final int HOLDERS = 6;
+  private static final int DEFAULT_SECONDS = 15;
 
   @Test
   void noLeaseEndsEarlyAndEachEnds() throws InterruptedException, ExecutionException {
     long seed = Long.getLong("rowan.linearizability.seed", System.nanoTime());
     Duration time =
-        Duration.ofSeconds(Integer.getInteger("rowan.linearizability.seconds", USUAL_SECONDS));
+        Duration.ofSeconds(Integer.getInteger("rowan.linearizability.seconds", DEFAULT_SECONDS));
     System.out.println("seed: -Drowan.linearizability.seed=" + seed);
     SplittableRandom random = new SplittableRandom(seed);
     MachineFaults machines = new MachineFaults();
@@ -41,40 +41,41 @@ final class QuorumLeaseIT {
 
   private static void check(Subject subject, SplittableRandom random, Duration time)
       throws InterruptedException, ExecutionException {
-    List<Lessee> lessees = new ArrayList<>();
+    List<LeaseHolder> holders = new ArrayList<>();
     CountDownLatch stop = new CountDownLatch(1);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> running = new ArrayList<>();
-      for (int i = 0; i < LESSEES; i++) {
-        Lessee lessee = new Lessee(subject.instances(), random.split(), 1 + i * 1_000_000L);
-        lessees.add(lessee);
-        running.add(threads.submit(() -> lessee.run(stop)));
+      for (int i = 0; i < HOLDERS; i++) {
+        LeaseHolder holder =
+            new LeaseHolder(subject.instances(), random.split(), 1 + i * 1_000_000L);
+        holders.add(holder);
+        running.add(threads.submit(() -> holder.run(stop)));
       }
-      Trouble trouble = new Trouble(subject, random.split());
-      Future<Integer> troubles = threads.submit(() -> trouble.run(stop));
+      FaultInjector injector = new FaultInjector(subject, random.split());
+      Future<Integer> faultCount = threads.submit(() -> injector.run(stop));
       try {
-        troubles.get(time.toMillis(), TimeUnit.MILLISECONDS);
+        faultCount.get(time.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         // Expected: the faults continue until the latch opens.
       } finally {
         stop.countDown();
       }
-      System.out.println(troubles.get() + " faults");
+      System.out.println(faultCount.get() + " faults");
       for (Future<?> one : running) {
         one.get();
       }
     } finally {
-      lessees.forEach(Lessee::close);
+      holders.forEach(LeaseHolder::close);
     }
-    judge(lessees);
+    assertLeasesExpiredOnTime(holders);
   }
 
-  private static void judge(List<Lessee> lessees) {
-    int ended = lessees.stream().mapToInt(Lessee::ended).sum();
-    int renewed = lessees.stream().mapToInt(Lessee::renewed).sum();
-    System.out.println(ended + " leases expired, after " + renewed + " renewals");
-    assertThat(lessees).flatMap(Lessee::findings).isEmpty();
-    assertThat(lessees).allMatch(lessee -> lessee.ended() > 0);
+  private static void assertLeasesExpiredOnTime(List<LeaseHolder> holders) {
+    int expired = holders.stream().mapToInt(LeaseHolder::expired).sum();
+    int renewed = holders.stream().mapToInt(LeaseHolder::renewed).sum();
+    System.out.println(expired + " leases expired, after " + renewed + " renewals");
+    assertThat(holders).flatMap(LeaseHolder::findings).isEmpty();
+    assertThat(holders).allMatch(holder -> holder.expired() > 0);
     assertThat(renewed).isPositive();
   }
 }

@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 /** Three quorum members whose processes are killed and suspended. */
 final class QuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

@@ -17,7 +17,7 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration VERY_SLOW = Duration.ofSeconds(4);
 
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

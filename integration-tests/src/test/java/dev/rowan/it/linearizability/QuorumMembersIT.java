@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 /** A quorum whose members, including the leader, are replaced one at a time. */
 final class QuorumMembersIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

@@ -6,7 +6,7 @@ package dev.rowan.it.linearizability;
  */
 final class QuorumPartitionIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 10;
   }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * starts later.
  */
 final class RealTime {
-  private final List<Sighting> sightings;
+  private final List<Observation> observations;
   private final long[] firstSeen;
 
   /**
@@ -18,13 +18,14 @@ final class RealTime {
    *
    * @param last the log's last revision
    */
-  RealTime(List<Sighting> sightings, long last) {
-    this.sightings = sightings.stream().sorted(Comparator.comparingLong(Sighting::time)).toList();
+  RealTime(List<Observation> observations, long last) {
+    this.observations =
+        observations.stream().sorted(Comparator.comparingLong(Observation::time)).toList();
     firstSeen = new long[(int) last + 2];
     java.util.Arrays.fill(firstSeen, Long.MAX_VALUE);
-    for (Sighting sighting : sightings) {
-      int revision = (int) Math.min(last, sighting.place() / 2);
-      firstSeen[revision] = Math.min(firstSeen[revision], sighting.time());
+    for (Observation observation : observations) {
+      int revision = (int) Math.min(last, observation.place() / 2);
+      firstSeen[revision] = Math.min(firstSeen[revision], observation.time());
     }
     for (int revision = (int) last; revision > 0; revision--) {
       firstSeen[revision - 1] = Math.min(firstSeen[revision - 1], firstSeen[revision]);
@@ -42,14 +43,14 @@ final class RealTime {
         operations.stream()
             .sorted(Comparator.comparingLong(placed -> placed.operation().invoked()))
             .toList();
-    @Nullable Sighting furthest = null;
+    @Nullable Observation furthest = null;
     int next = 0;
     for (Placed placed : byStart) {
       long invoked = placed.operation().invoked();
-      for (; next < sightings.size() && sightings.get(next).time() < invoked; next++) {
-        Sighting sighting = sightings.get(next);
-        if (furthest == null || sighting.place() > furthest.place()) {
-          furthest = sighting;
+      for (; next < observations.size() && observations.get(next).time() < invoked; next++) {
+        Observation observation = observations.get(next);
+        if (furthest == null || observation.place() > furthest.place()) {
+          furthest = observation;
         }
       }
       if (furthest != null && placed.place() < furthest.place()) {

@@ -72,9 +72,9 @@ final class RequestMaker {
           .setRevision(Math.max(Log.FIRST_REVISION, revision - random.nextInt(RECENT_REVISIONS)))
           .build();
     } else if (kind < 96) {
-      return LeaseGrantRequest.newBuilder().setID(leases.create()).setTTL(TTL_SECONDS).build();
+      return LeaseGrantRequest.newBuilder().setID(leases.nextId()).setTTL(TTL_SECONDS).build();
     }
-    return LeaseRevokeRequest.newBuilder().setID(leases.end(random)).build();
+    return LeaseRevokeRequest.newBuilder().setID(leases.pickToRevoke(random)).build();
   }
 
   private boolean percent(int chance) {
@@ -87,7 +87,7 @@ final class RequestMaker {
       value += "-" + ".".repeat(random.nextInt(LARGE_CHARS));
     }
     PutRequest.Builder put = Requests.put(key, value).setPrevKv(percent(40));
-    return percent(25) ? put.setLease(leases.any(random)) : put;
+    return percent(25) ? put.setLease(leases.pick(random)) : put;
   }
 
   private DeleteRangeRequest.Builder delete(int kind) {

@@ -7,7 +7,7 @@ import java.util.List;
 /** Rowan over a SQLite file. */
 final class SqliteLinearizabilityIT extends LinearizabilityContract {
   @Override
-  int usualSeconds() {
+  int defaultSeconds() {
     return 5;
   }
 
@@ -16,6 +16,6 @@ final class SqliteLinearizabilityIT extends LinearizabilityContract {
     Server server = Rowan.optimised(Rowan.newFile(), FLAGS);
     Instance instance = new Instance(0, server);
     return new Subject(
-        List.of(instance), List.of(instance.killed(), instance.suspended()), server::close);
+        List.of(instance), List.of(instance.killFault(), instance.suspendFault()), server::close);
   }
 }

@@ -38,7 +38,7 @@ final class Watch implements Runnable {
   private long complete;
   private int responses;
   private boolean created;
-  private boolean over;
+  private boolean stopped;
   private volatile long last;
   private volatile long deadlineNanos;
 
@@ -67,7 +67,7 @@ final class Watch implements Runnable {
 
   @Override
   public void run() {
-    while (!over) {
+    while (!stopped) {
       stream();
       instance = random.nextInt(instances.size());
     }
@@ -93,7 +93,7 @@ final class Watch implements Runnable {
   private void stream() {
     Instance at = instances.get(instance);
     List<Arrival> arrivals = new ArrayList<>();
-    records.add(new WatchRecord(name + " at " + at.life(), request, arrivals));
+    records.add(new WatchRecord(name + " at " + at.incarnation(), request, arrivals));
     try (Client client = at.client();
         WatchSession session = client.watch()) {
       created = false;
@@ -105,51 +105,51 @@ final class Watch implements Runnable {
       var _ = finishing.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      over = true;
+      stopped = true;
     }
   }
 
   /** Reads responses until the stream ends or the watcher stops. */
   private void follow(WatchSession session, List<Arrival> arrivals) {
-    while (!over) {
-      boolean asked = finishing.getCount() == 0;
+    while (!stopped) {
+      boolean finishRequested = finishing.getCount() == 0;
       switch (session.poll(POLL).orElse(null)) {
         case null -> {
-          if (asked || random.nextInt(5) == 0) {
+          if (finishRequested || random.nextInt(5) == 0) {
             session.progress();
           }
         }
         case Received.Response<WatchResponse>(WatchResponse response) -> {
           arrivals.add(new Arrival(System.nanoTime(), response));
-          took(response);
+          advance(response);
           if (response.getCanceled()) {
-            checkTime(asked);
+            stopIfFinished(finishRequested);
             return;
           }
         }
         case Received.End<WatchResponse> end -> {
-          ended(end.status());
-          checkTime(asked);
+          checkEndStatus(end.status());
+          stopIfFinished(finishRequested);
           return;
         }
       }
-      checkTime(asked);
+      stopIfFinished(finishRequested);
     }
   }
 
-  private void checkTime(boolean asked) {
-    if (!over && asked) {
-      over = complete >= last;
-      if (!over && System.nanoTime() - deadlineNanos > 0) {
+  private void stopIfFinished(boolean finishRequested) {
+    if (!stopped && finishRequested) {
+      stopped = complete >= last;
+      if (!stopped && System.nanoTime() - deadlineNanos > 0) {
         findings.add(
             "%s reached only revision %d; expected %d: %s"
                 .formatted(name, complete, last, records.getLast()));
-        over = true;
+        stopped = true;
       }
     }
   }
 
-  private void took(WatchResponse response) {
+  private void advance(WatchResponse response) {
     responses++;
     boolean wholeEvents = response.getEventsCount() > 0 && !response.getFragment();
     if (response.getCanceled()) {
@@ -166,18 +166,18 @@ final class Watch implements Runnable {
       complete = Math.max(complete, response.getHeader().getRevision());
     }
     if (responses >= responsesMax && !response.getFragment()) {
-      over = true;
+      stopped = true;
     }
   }
 
   /** Adds a finding unless a client would retry after this status. */
-  private void ended(Status status) {
+  private void checkEndStatus(Status status) {
     String text = String.valueOf(status.getDescription());
     boolean broken =
         switch (status.getCode()) {
           case UNAVAILABLE, CANCELLED -> true;
           case INTERNAL, UNKNOWN -> !text.startsWith("rowan:");
-          default -> Answers.fromLearner(status);
+          default -> Responses.isLearnerRejection(status);
         };
     if (!broken) {
       findings.add(name + " ended with " + status);

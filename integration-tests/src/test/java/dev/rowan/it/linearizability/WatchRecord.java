@@ -37,9 +37,9 @@ record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arriva
   }
 
   /** The revisions that the watcher received, and when. */
-  List<Sighting> sightings() {
+  List<Observation> observations() {
     return arrivals.stream()
-        .map(arrival -> Sighting.of(arrival.time(), seen(arrival.response()), name))
+        .map(arrival -> Observation.of(arrival.time(), seen(arrival.response()), name))
         .toList();
   }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatchRules {
   /** The watch id in a response to a progress request. */
-  private static final long OF_THE_STREAM = -1;
+  private static final long PROGRESS_WATCH_ID = -1;
 
   private final WatchRecord record;
   private final Log log;
@@ -51,27 +51,27 @@ final class WatchRules {
    *
    * @param compacted the highest revision in any compaction request; 0 for none
    */
-  static List<String> judge(WatchRecord record, Log log, long compacted) {
+  static List<String> check(WatchRecord record, Log log, long compacted) {
     WatchRules rules = new WatchRules(record, log, compacted);
     for (Arrival arrival : record.arrivals()) {
-      rules.take(arrival.response());
+      rules.checkResponse(arrival.response());
     }
     return rules.findings;
   }
 
-  private void take(WatchResponse response) {
+  private void checkResponse(WatchResponse response) {
     if (ended) {
-      found("response after the cancellation", response);
+      addFinding("response after the cancellation", response);
     } else if (response.getCreated()) {
-      create(response);
+      checkCreated(response);
     } else if (!created) {
-      beforeCreated(response);
+      checkBeforeCreated(response);
     } else if (response.getCanceled()) {
-      cancel(response);
+      checkCanceled(response);
     } else if (response.getEventsCount() == 0) {
-      progress(response);
+      checkProgress(response);
     } else {
-      events(response);
+      checkEvents(response);
     }
   }
 
@@ -79,15 +79,15 @@ final class WatchRules {
    * Requested progress may overtake the created response. It then doesn't cover this watcher
    * (W-15).
    */
-  private void beforeCreated(WatchResponse response) {
-    if (response.getWatchId() != OF_THE_STREAM || response.getEventsCount() > 0) {
-      found("response before the watcher was created", response);
+  private void checkBeforeCreated(WatchResponse response) {
+    if (response.getWatchId() != PROGRESS_WATCH_ID || response.getEventsCount() > 0) {
+      addFinding("response before the watcher was created", response);
     }
   }
 
-  private void create(WatchResponse response) {
+  private void checkCreated(WatchResponse response) {
     if (created || response.getCanceled()) {
-      found("creation was rejected or repeated", response);
+      addFinding("creation was rejected or repeated", response);
     }
     created = true;
     if (next == 0) {
@@ -95,30 +95,30 @@ final class WatchRules {
     }
   }
 
-  private void cancel(WatchResponse response) {
+  private void checkCanceled(WatchResponse response) {
     ended = true;
     if (next >= compacted || response.getCompactRevision() <= next) {
-      found("cancelled without a reason", response);
+      addFinding("cancelled without a reason", response);
     }
   }
 
   /** All events up to the header's revision must have arrived. */
-  private void progress(WatchResponse response) {
+  private void checkProgress(WatchResponse response) {
     long revision = response.getHeader().getRevision();
     if (revision > log.last()) {
-      found("progress to a revision that is not in the log", response);
+      addFinding("progress to a revision that is not in the log", response);
       return;
     }
     for (; next <= revision; next++) {
       if (!expected(next).isEmpty()) {
-        found("revision " + next + " was lost before progress", response);
+        addFinding("revision " + next + " was lost before progress", response);
       }
     }
   }
 
-  private void events(WatchResponse response) {
+  private void checkEvents(WatchResponse response) {
     if (response.getFragment() && !record.request().getFragment()) {
-      found("unrequested fragment", response);
+      addFinding("unrequested fragment", response);
     }
     fragments.addAll(response.getEventsList());
     if (response.getFragment()) {
@@ -128,7 +128,7 @@ final class WatchRules {
     fragments.clear();
     long last = revision(whole.getLast());
     if (response.getHeader().getRevision() < last) {
-      found("the header is behind the events", response);
+      addFinding("the header is behind the events", response);
     }
     for (int from = 0; from < whole.size(); ) {
       long revision = revision(whole.get(from));
@@ -136,34 +136,34 @@ final class WatchRules {
       while (to < whole.size() && revision(whole.get(to)) == revision) {
         to++;
       }
-      transaction(revision, whole.subList(from, to));
+      checkTransaction(revision, whole.subList(from, to));
       from = to;
     }
   }
 
-  private void transaction(long revision, List<Event> events) {
+  private void checkTransaction(long revision, List<Event> events) {
     if (!log.has(revision)) {
-      found("revision " + revision + " is not in the log", events);
+      addFinding("revision " + revision + " is not in the log", events);
       return;
     }
     if (revision < next) {
-      found(backward(revision, events), events);
+      addFinding(describeOldRevision(revision, events), events);
       return;
     }
     for (; next < revision; next++) {
       if (!expected(next).isEmpty()) {
-        found("revision " + next + " was lost before revision " + revision, expected(next));
+        addFinding("revision " + next + " was lost before revision " + revision, expected(next));
       }
     }
     next = revision + 1;
     List<Event> expected = expected(revision);
     if (!equal(expected, events)) {
-      found("revision " + revision + " has wrong events; expected " + expected, events);
+      addFinding("revision " + revision + " has wrong events; expected " + expected, events);
     }
   }
 
   /** Describes an old revision. It is a duplicate, or the rest of a torn transaction. */
-  private String backward(long revision, List<Event> events) {
+  private String describeOldRevision(long revision, List<Event> events) {
     if (revision < record.request().getStartRevision()) {
       return "revision " + revision + " is before the start";
     }
@@ -212,11 +212,11 @@ final class WatchRules {
     return event.getKv().getModRevision();
   }
 
-  private void found(String what, WatchResponse response) {
+  private void addFinding(String what, WatchResponse response) {
     findings.add(what + ": " + Operation.text(response) + " at " + place());
   }
 
-  private void found(String what, List<Event> events) {
+  private void addFinding(String what, List<Event> events) {
     findings.add(what + ": " + events.stream().map(Operation::text).toList() + " at " + place());
   }
 

@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 
 /** The checker finds each kind of wrong watch response, and accepts correct ones. */
 final class WatchRulesTest {
-  private final Story story = new Story();
+  private final ScriptedRun run = new ScriptedRun();
   private final List<Arrival> arrivals = new ArrayList<>();
 
   /** 2: a, 3: a and b, 4: b deleted, 5: a. */
   @BeforeEach
   void write() {
-    story.happens(put("a", "1").build());
-    story.happens(then(op(put("a", "2")), op(put("b", "2"))).build());
-    story.happens(delete("b").build());
-    story.happens(put("a", "3").build());
+    run.apply(put("a", "1").build());
+    run.apply(then(op(put("a", "2")), op(put("b", "2"))).build());
+    run.apply(delete("b").build());
+    run.apply(put("a", "3").build());
   }
 
   private List<Event> events(long revision) {
-    return story.events(revision);
+    return run.events(revision);
   }
 
   private Event event(long revision, int sub) {
@@ -48,21 +48,21 @@ final class WatchRulesTest {
     return response;
   }
 
-  private void comes(WatchResponse.Builder response) {
+  private void receive(WatchResponse.Builder response) {
     arrivals.set(arrivals.size() - 1, new Arrival(arrivals.size(), response.build()));
   }
 
-  private void comes(long revision) {
-    comes(at(revision).addAllEvents(events(revision)));
+  private void receive(long revision) {
+    receive(at(revision).addAllEvents(events(revision)));
   }
 
-  private void isCreatedAt(long revision) {
-    comes(at(revision).setCreated(true));
+  private void receiveCreatedAt(long revision) {
+    receive(at(revision).setCreated(true));
   }
 
   private List<String> findings(WatchCreateRequest.Builder request) {
     WatchRecord record = new WatchRecord("w", request.build(), arrivals);
-    return WatchRules.judge(record, story.log(), story.compacted);
+    return WatchRules.check(record, run.log(), run.compacted);
   }
 
   private void assertFound(WatchCreateRequest.Builder request, String text) {
@@ -75,32 +75,32 @@ final class WatchRulesTest {
 
   @Test
   void rightWatchersHaveNoFindings() {
-    isCreatedAt(1);
-    comes(2);
-    comes(3);
-    comes(at(4));
+    receiveCreatedAt(1);
+    receive(2);
+    receive(3);
+    receive(at(4));
     arrivals.removeLast();
-    comes(4);
-    comes(5);
-    comes(at(5));
+    receive(4);
+    receive(5);
+    receive(at(5));
 
     assertThat(findings(all())).isEmpty();
   }
 
   @Test
   void catchUpMayBringSeveralRevisionsInOneResponse() {
-    isCreatedAt(5);
-    comes(at(5).addAllEvents(events(2)).addAllEvents(events(3)).addAllEvents(events(4)));
-    comes(5);
+    receiveCreatedAt(5);
+    receive(at(5).addAllEvents(events(2)).addAllEvents(events(3)).addAllEvents(events(4)));
+    receive(5);
 
     assertThat(findings(all().setStartRevision(2))).isEmpty();
   }
 
   @Test
   void rangeAndFiltersLeaveOutTheRest() {
-    isCreatedAt(1);
-    comes(at(3).addEvents(event(3, 1)));
-    comes(at(5));
+    receiveCreatedAt(1);
+    receive(at(3).addEvents(event(3, 1)));
+    receive(at(5));
 
     assertThat(findings(watch("b").addFilters(FilterType.NODELETE))).isEmpty();
     assertFound(watch("b"), "revision 4 was lost before progress");
@@ -110,18 +110,18 @@ final class WatchRulesTest {
 
   @Test
   void lostEventIsFound() {
-    isCreatedAt(1);
-    comes(2);
-    comes(3);
-    comes(5);
+    receiveCreatedAt(1);
+    receive(2);
+    receive(3);
+    receive(5);
 
     assertFound(all(), "revision 4 was lost before revision 5");
   }
 
   @Test
   void lostFirstEventIsFound() {
-    isCreatedAt(1);
-    comes(3);
+    receiveCreatedAt(1);
+    receive(3);
 
     assertFound(all(), "revision 2 was lost before revision 3");
     assertThat(findings(all().setStartRevision(3))).isEmpty();
@@ -129,27 +129,27 @@ final class WatchRulesTest {
 
   @Test
   void lostLastEventIsFoundByProgress() {
-    isCreatedAt(3);
-    comes(4);
-    comes(at(5));
+    receiveCreatedAt(3);
+    receive(4);
+    receive(at(5));
 
     assertFound(all(), "revision 5 was lost before progress");
   }
 
   @Test
   void progressAheadOfItsEventsIsFound() {
-    isCreatedAt(3);
-    comes(at(4));
-    comes(4);
+    receiveCreatedAt(3);
+    receive(at(4));
+    receive(4);
 
     assertThat(findings(all())).hasSize(2).first().asString().contains("lost before progress");
   }
 
   @Test
   void progressMayOvertakeCreatedOnlyIfItWasAskedFor() {
-    comes(at(5).setWatchId(-1));
-    isCreatedAt(4);
-    comes(5);
+    receive(at(5).setWatchId(-1));
+    receiveCreatedAt(4);
+    receive(5);
     assertThat(findings(all())).isEmpty();
 
     arrivals.set(0, new Arrival(0, at(5).build()));
@@ -159,43 +159,43 @@ final class WatchRulesTest {
 
   @Test
   void progressToARevisionThatNeverWasIsFound() {
-    isCreatedAt(5);
-    comes(at(9));
+    receiveCreatedAt(5);
+    receive(at(9));
 
     assertFound(all(), "progress to a revision that is not in the log");
   }
 
   @Test
   void doubledEventIsFound() {
-    isCreatedAt(1);
-    comes(2);
-    comes(2);
+    receiveCreatedAt(1);
+    receive(2);
+    receive(2);
 
     assertFound(all(), "revision 2 arrived twice");
   }
 
   @Test
   void eventsOutOfOrderAreFound() {
-    isCreatedAt(2);
-    comes(4);
-    comes(3);
+    receiveCreatedAt(2);
+    receive(4);
+    receive(3);
 
     assertThat(findings(all())).hasSize(2).last().asString().contains("arrived twice or late");
   }
 
   @Test
   void eventsOfATransactionOutOfOrderAreFound() {
-    isCreatedAt(2);
-    comes(at(3).addEvents(event(3, 1)).addEvents(event(3, 0)));
+    receiveCreatedAt(2);
+    receive(at(3).addEvents(event(3, 1)).addEvents(event(3, 0)));
 
     assertFound(all(), "revision 3 has wrong events");
   }
 
   @Test
   void tornTransactionIsFound() {
-    isCreatedAt(2);
-    comes(at(3).addEvents(event(3, 0)));
-    comes(at(3).addEvents(event(3, 1)));
+    receiveCreatedAt(2);
+    receive(at(3).addEvents(event(3, 0)));
+    receive(at(3).addEvents(event(3, 1)));
 
     assertThat(findings(all()))
         .satisfiesExactly(
@@ -205,9 +205,9 @@ final class WatchRulesTest {
 
   @Test
   void fragmentsAreOneResponse() {
-    isCreatedAt(2);
-    comes(at(3).addEvents(event(3, 0)).setFragment(true));
-    comes(at(3).addEvents(event(3, 1)));
+    receiveCreatedAt(2);
+    receive(at(3).addEvents(event(3, 0)).setFragment(true));
+    receive(at(3).addEvents(event(3, 1)));
 
     assertThat(findings(all().setFragment(true))).isEmpty();
     assertFound(all(), "unrequested fragment");
@@ -215,37 +215,37 @@ final class WatchRulesTest {
 
   @Test
   void previousValuesAreThoseBefore() {
-    isCreatedAt(4);
+    receiveCreatedAt(4);
     Event right = event(5, 0).toBuilder().setPrevKv(event(3, 0).getKv()).build();
-    comes(at(5).addEvents(right));
+    receive(at(5).addEvents(right));
     assertThat(findings(all().setPrevKv(true))).isEmpty();
     assertFound(all(), "revision 5 has wrong events");
 
     Event wrong = right.toBuilder().setPrevKv(event(2, 0).getKv()).build();
     arrivals.removeLast();
-    comes(at(5).addEvents(wrong));
+    receive(at(5).addEvents(wrong));
     assertFound(all().setPrevKv(true), "revision 5 has wrong events");
   }
 
   @Test
   void previousValueMayLackOnlyWhereItIsCompacted() {
-    isCreatedAt(4);
-    comes(5);
+    receiveCreatedAt(4);
+    receive(5);
     assertFound(all().setPrevKv(true), "revision 5 has wrong events");
 
-    story.compacted = 5;
+    run.compacted = 5;
     assertThat(findings(all().setPrevKv(true))).isEmpty();
   }
 
   @Test
   void wrongCreateRevisionVersionOrLeaseIsFound() {
-    isCreatedAt(4);
+    receiveCreatedAt(4);
     for (String field : List.of("create_revision", "version", "lease")) {
       Event.Builder wrong = event(5, 0).toBuilder();
       wrong
           .getKvBuilder()
           .setField(wrong.getKv().getDescriptorForType().findFieldByName(field), 77L);
-      comes(at(5).addEvents(wrong));
+      receive(at(5).addEvents(wrong));
       assertFound(all(), "revision 5 has wrong events");
       arrivals.removeLast();
     }
@@ -253,51 +253,51 @@ final class WatchRulesTest {
 
   @Test
   void eventThatNeverWasIsFound() {
-    isCreatedAt(5);
+    receiveCreatedAt(5);
     Event.Builder never = event(5, 0).toBuilder();
     never.getKvBuilder().setModRevision(6).setValue(bytes("9"));
-    comes(at(6).addEvents(never));
+    receive(at(6).addEvents(never));
 
     assertFound(all(), "revision 6 is not in the log");
   }
 
   @Test
   void eventBeforeTheStartIsFound() {
-    isCreatedAt(5);
-    comes(4);
+    receiveCreatedAt(5);
+    receive(4);
 
     assertFound(all().setStartRevision(5), "revision 4 is before the start");
   }
 
   @Test
   void headerBehindItsEventsIsFound() {
-    isCreatedAt(4);
-    comes(at(4).addAllEvents(events(5)));
+    receiveCreatedAt(4);
+    receive(at(4).addAllEvents(events(5)));
 
     assertFound(all(), "the header is behind");
   }
 
   @Test
   void endWithoutAReasonIsFound() {
-    isCreatedAt(5);
-    comes(at(0).setCanceled(true).setCompactRevision(4));
+    receiveCreatedAt(5);
+    receive(at(0).setCanceled(true).setCompactRevision(4));
     assertFound(all().setStartRevision(2), "cancelled without a reason");
 
-    story.compacted = 4;
+    run.compacted = 4;
     assertThat(findings(all().setStartRevision(2))).isEmpty();
     assertFound(all().setStartRevision(4), "cancelled without a reason");
   }
 
   @Test
   void eventBeforeCreatedOrAfterTheEndIsFound() {
-    comes(2);
+    receive(2);
     assertFound(all().setStartRevision(2), "before the watcher was created");
 
     arrivals.clear();
-    isCreatedAt(1);
-    comes(at(0).setCanceled(true).setCompactRevision(4));
-    comes(2);
-    story.compacted = 4;
+    receiveCreatedAt(1);
+    receive(at(0).setCanceled(true).setCompactRevision(4));
+    receive(2);
+    run.compacted = 4;
     assertFound(all().setStartRevision(2), "after the cancellation");
   }
 }

@@ -36,7 +36,7 @@ final class LeaderlessScripts {
       trio.server(0).process().kill();
       trio.server(2).process().kill();
       trio.note("with hasleader", WatchScripts.text(trio, stream.next()));
-      trio.until(() -> trio.status(SURVIVOR).getLeader() == 0);
+      trio.awaitUntil(() -> trio.status(SURVIVOR).getLeader() == 0);
       StatusResponse status = trio.status(SURVIVOR);
       trio.note("errors", status.getErrorsList());
       trio.note(

@@ -40,7 +40,8 @@ final class LearnerScripts {
 
   static void joins(Trio trio) {
     int port = trio.newPeer();
-    MemberAddResponse added = MemberScripts.add(trio, FOLLOWER, MemberScripts.adding(true, port));
+    MemberAddResponse added =
+        MemberScripts.add(trio, FOLLOWER, MemberScripts.addRequest(true, port));
     trio.name(added.getMember().getID(), "D");
     trio.note("added", () -> added.getMember());
     trio.note("all", trio.members(added.getMembersList()));
@@ -48,7 +49,7 @@ final class LearnerScripts {
       int at = i;
       trio.note(
           "add another learner",
-          () -> trio.client(at).cluster().memberAdd(MemberScripts.adding(true, port + 1)));
+          () -> trio.client(at).cluster().memberAdd(MemberScripts.addRequest(true, port + 1)));
       trio.note("promote it before it runs", () -> promote(trio, at, added.getMember().getID()));
     }
     trio.note(
@@ -60,7 +61,7 @@ final class LearnerScripts {
                     MoveLeaderRequest.newBuilder().setTargetID(added.getMember().getID()).build()));
     int learner = trio.join(port, added.getMembersList());
     trio.note("number", learner);
-    trio.until(() -> trio.status(LEARNER).getLeader() != 0);
+    trio.awaitUntil(() -> trio.status(LEARNER).getLeader() != 0);
     trio.note("learns", trio.status(LEARNER).getIsLearner());
     rejections(trio);
   }
@@ -74,7 +75,7 @@ final class LearnerScripts {
   private static void rejections(Trio trio) {
     var _ = trio.client(LEADER).kv().put(Requests.put("learned", "v").build());
     Client learner = trio.client(LEARNER);
-    trio.until(() ->
+    trio.awaitUntil(() ->
         learner.kv().range(Requests.get("learned").setSerializable(true).build()).getCount() == 1);
     calls(learner).forEach(trio::note);
     trio.note(
@@ -136,7 +137,7 @@ final class LearnerScripts {
 
   static void isPromotedAndLeaves(Trio trio) {
     long id = trio.status(LEARNER).getHeader().getMemberId();
-    trio.until(() -> {
+    trio.awaitUntil(() -> {
       try {
         trio.note("promoted", trio.members(promote(trio, FOLLOWER, id).getMembersList()));
         return true;
@@ -147,7 +148,7 @@ final class LearnerScripts {
         throw e;
       }
     });
-    trio.until(() -> !trio.status(LEARNER).getIsLearner());
+    trio.awaitUntil(() -> !trio.status(LEARNER).getIsLearner());
     trio.note(
         "put at it", () -> trio.client(LEARNER).kv().put(Requests.put("promoted", "v").build()));
     trio.note("get at it", () -> trio.client(LEARNER).kv().range(Requests.get("promoted").build()));

@@ -28,10 +28,10 @@ final class LeaseScripts {
   private LeaseScripts() {}
 
   static void grantedAndKept(Trio trio) {
-    trio.note("granted", () -> trio.client(1).lease().leaseGrant(granting(LEASE, TTL_SECONDS)));
+    trio.note("granted", () -> trio.client(1).lease().leaseGrant(grantRequest(LEASE, TTL_SECONDS)));
     for (int i = 0; i < trio.size(); i++) {
       int at = i;
-      trio.note("granted again", () -> trio.client(at).lease().leaseGrant(granting(LEASE, 5)));
+      trio.note("granted again", () -> trio.client(at).lease().leaseGrant(grantRequest(LEASE, 5)));
       trio.note(
           "put with it",
           () -> trio.client(at).kv().put(Requests.put("lease/" + at, "v").setLease(LEASE).build()));
@@ -59,7 +59,7 @@ final class LeaseScripts {
     }
   }
 
-  private static LeaseGrantRequest granting(long leaseId, long ttlSeconds) {
+  private static LeaseGrantRequest grantRequest(long leaseId, long ttlSeconds) {
     return LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(ttlSeconds).build();
   }
 
@@ -95,7 +95,7 @@ final class LeaseScripts {
       watches.add(watch);
     }
     trio.note(
-        "granted", () -> trio.client(2).lease().leaseGrant(granting(SHORT, SHORT_TTL_SECONDS)));
+        "granted", () -> trio.client(2).lease().leaseGrant(grantRequest(SHORT, SHORT_TTL_SECONDS)));
     trio.note(
         "put with it",
         () -> trio.client(1).kv().put(Requests.put("short", "v").setLease(SHORT).build()));

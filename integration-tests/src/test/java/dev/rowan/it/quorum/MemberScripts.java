@@ -35,7 +35,7 @@ final class MemberScripts {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
     List<Member> left = new ArrayList<>();
     AtomicBoolean tried = new AtomicBoolean();
-    trio.until(() -> {
+    trio.awaitUntil(() -> {
       try {
         left.addAll(trio.client(at).cluster().memberRemove(request).getMembersList());
         return true;
@@ -99,7 +99,7 @@ final class MemberScripts {
    */
   static MemberAddResponse add(Trio trio, int at, MemberAddRequest request) {
     MemberAddResponse[] added = new MemberAddResponse[1];
-    trio.until(() -> {
+    trio.awaitUntil(() -> {
       try {
         added[0] = trio.client(at).cluster().memberAdd(request);
         return true;
@@ -113,7 +113,7 @@ final class MemberScripts {
     return added[0];
   }
 
-  static MemberAddRequest adding(boolean learner, int... peerPorts) {
+  static MemberAddRequest addRequest(boolean learner, int... peerPorts) {
     MemberAddRequest.Builder request = MemberAddRequest.newBuilder().setIsLearner(learner);
     for (int port : peerPorts) {
       request.addPeerURLs(Trio.url(port));
@@ -168,7 +168,7 @@ final class MemberScripts {
 
   static void addedAndRemoved(Trio trio) {
     int port = trio.newPeer();
-    MemberAddResponse added = add(trio, FOLLOWER, adding(false, port));
+    MemberAddResponse added = add(trio, FOLLOWER, addRequest(false, port));
     trio.name(added.getMember().getID(), "D");
     trio.note("added", () -> added.getHeader());
     trio.note("the new one", () -> added.getMember());
@@ -198,14 +198,14 @@ final class MemberScripts {
   /** With three started members, a cluster may grow to five members, but not to six. */
   static void tooFewStarted(Trio trio) {
     int[] ports = {trio.newPeer(), trio.newPeer(), trio.newPeer()};
-    MemberAddResponse first = add(trio, LEADER, adding(false, ports[0]));
+    MemberAddResponse first = add(trio, LEADER, addRequest(false, ports[0]));
     trio.name(first.getMember().getID(), "first");
-    MemberAddResponse second = add(trio, LEADER, adding(false, ports[1]));
+    MemberAddResponse second = add(trio, LEADER, addRequest(false, ports[1]));
     trio.name(second.getMember().getID(), "second");
     trio.note("added", second.getMembersCount());
     for (int i = 0; i < trio.size(); i++) {
       ClusterBlockingStub cluster = trio.client(i).cluster();
-      trio.note("add one more", () -> cluster.memberAdd(adding(false, ports[2])));
+      trio.note("add one more", () -> cluster.memberAdd(addRequest(false, ports[2])));
       trio.note(
           "remove one that has started",
           () ->
@@ -231,10 +231,10 @@ final class MemberScripts {
     trio.note("to a follower", () -> move(trio, LEADER, follower));
     for (int i = 0; i < trio.size(); i++) {
       int at = i;
-      trio.until(() -> trio.status(at).getLeader() == follower);
+      trio.awaitUntil(() -> trio.status(at).getLeader() == follower);
     }
     trio.note("and back", () -> move(trio, FOLLOWER, leader(trio)));
-    trio.until(() -> trio.status(OTHER).getLeader() == leader(trio));
+    trio.awaitUntil(() -> trio.status(OTHER).getLeader() == leader(trio));
     status(trio);
   }
 

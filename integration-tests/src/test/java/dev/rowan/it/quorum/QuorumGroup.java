@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * ports and folder across restarts. Not thread-safe.
  */
 public final class QuorumGroup implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
   private final List<Integer> peerPorts = new ArrayList<>();
   private final List<Integer> ports = new ArrayList<>();
@@ -49,7 +49,7 @@ public final class QuorumGroup implements AutoCloseable {
     this.first = first;
     this.flags = List.of(flags);
     for (int i = 0; i < first; i++) {
-      place();
+      allocatePlace();
     }
   }
 
@@ -77,7 +77,7 @@ public final class QuorumGroup implements AutoCloseable {
     servers.forEach(server -> server.process().awaitReady());
   }
 
-  private int place() {
+  private int allocatePlace() {
     int place = folders.size();
     peerPorts.add(Ports.free());
     ports.add(Ports.free());
@@ -160,7 +160,7 @@ public final class QuorumGroup implements AutoCloseable {
   public int leader() {
     int[] leader = new int[1];
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .ignoreException(StatusRuntimeException.class)
         .until(() -> {
           for (int i : running()) {
@@ -192,7 +192,7 @@ public final class QuorumGroup implements AutoCloseable {
   public void put(int i, String key, String value) {
     try (Client client = servers.get(i).client()) {
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_MAX)
           .ignoreException(StatusRuntimeException.class)
           .until(() -> client.kv().put(Requests.put(key, value).build()).hasHeader());
     }
@@ -201,7 +201,7 @@ public final class QuorumGroup implements AutoCloseable {
   /** Removes a member through member {@code at}. Retries until the member list no longer has it. */
   public void remove(int at, long memberId) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
-    change(
+    changeMembership(
         at,
         client -> client.cluster().memberRemove(request),
         members -> members.stream().noneMatch(member -> member.getID() == memberId));
@@ -211,11 +211,12 @@ public final class QuorumGroup implements AutoCloseable {
    * Changes the membership through member {@code at}, and returns the new member list. Retries a
    * rejected change, unless the list shows that it took effect.
    */
-  private List<Member> change(int at, Consumer<Client> request, Predicate<List<Member>> done) {
+  private List<Member> changeMembership(
+      int at, Consumer<Client> request, Predicate<List<Member>> done) {
     MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
     try (Client client = servers.get(at).client()) {
       return await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_MAX)
           .ignoreException(StatusRuntimeException.class)
           .until(
               () -> {
@@ -234,7 +235,7 @@ public final class QuorumGroup implements AutoCloseable {
    * Adds a member through member {@code at}, and starts it. Returns its number when it is ready.
    */
   public int join(int at) {
-    int place = place();
+    int place = allocatePlace();
     add(at, place);
     return place;
   }
@@ -248,7 +249,7 @@ public final class QuorumGroup implements AutoCloseable {
     String url = peerUrl(place);
     MemberAddRequest request = MemberAddRequest.newBuilder().addPeerURLs(url).build();
     String cluster =
-        change(
+        changeMembership(
                 at,
                 client -> client.cluster().memberAdd(request),
                 members -> members.stream().anyMatch(one -> one.getPeerURLsList().contains(url)))
@@ -272,7 +273,7 @@ public final class QuorumGroup implements AutoCloseable {
   public void awaitSame() {
     long revision = status(leader()).getHeader().getRevision();
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .ignoreException(StatusRuntimeException.class)
         .until(() -> running().stream().map(i -> hash(i, revision)).distinct().count() == 1);
   }

@@ -36,7 +36,7 @@ final class Trio implements AutoCloseable {
   private static final int MEMBERS = 3;
 
   /** Timeout for background work, such as elections and catching up. */
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
   private static final List<String> NAMES = List.of("A", "B", "C", "D", "E", "F", "G");
 
@@ -63,7 +63,7 @@ final class Trio implements AutoCloseable {
     Server leader = Server.leader(started);
     add(leader);
     started.stream().filter(server -> !server.equals(leader)).forEach(this::add);
-    await().atMost(SOON).until(this::membersAreKnownToAll);
+    await().atMost(WAIT_MAX).until(this::membersAreKnownToAll);
     MemberListResponse list = members(0);
     name(list.getHeader().getClusterId(), "cluster");
     for (int i = 0; i < MEMBERS; i++) {
@@ -195,8 +195,8 @@ final class Trio implements AutoCloseable {
   }
 
   /** Waits until the cluster reaches a condition. */
-  void until(Callable<Boolean> condition) {
-    await().atMost(SOON).until(condition);
+  void awaitUntil(Callable<Boolean> condition) {
+    await().atMost(WAIT_MAX).until(condition);
   }
 
   @Override

@@ -48,7 +48,8 @@ final class WatchScripts {
     long revision = trio.client(0).kv().range(Requests.get("w").build()).getHeader().getRevision();
     for (int i = 0; i < trio.size(); i++) {
       int at = i;
-      trio.until(() -> trio.client(at).kv().range(read()).getHeader().getRevision() >= revision);
+      trio.awaitUntil(
+          () -> trio.client(at).kv().range(read()).getHeader().getRevision() >= revision);
       HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
       trio.note("hash", () -> trio.client(at).maintenance().hashKV(request));
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
  * Watches all keys, and resumes after its last revision when the server restarts, as clients do.
  * Fails at once if a revision is missing, repeated, or split across responses. Not thread-safe.
  */
-final class Follower implements AutoCloseable {
+final class ResumingWatcher implements AutoCloseable {
   private static final Duration CAUGHT_UP_MAX = Duration.ofSeconds(60);
 
   private final List<Transaction> seen = new ArrayList<>();
@@ -27,15 +27,15 @@ final class Follower implements AutoCloseable {
   private WatchSession session;
   private long next;
 
-  private Follower(Server server, long from) {
+  private ResumingWatcher(Server server, long from) {
     next = from;
     client = server.client();
     session = open();
   }
 
   /** Watches everything from a revision on. */
-  static Follower from(Server server, long revision) {
-    return new Follower(server, revision);
+  static ResumingWatcher from(Server server, long revision) {
+    return new ResumingWatcher(server, revision);
   }
 
   /** Drains the broken stream, and opens a new one at the next revision. */

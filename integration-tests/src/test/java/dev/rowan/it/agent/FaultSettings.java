@@ -14,7 +14,7 @@ import java.time.Duration;
  * test writes the settings. The server reads them on each call, and counts the affected calls.
  * Thread-safe.
  */
-public final class Dials {
+public final class FaultSettings {
   private static final int CLOCK_MILLIS = 0;
   private static final int FORCE_MILLIS = 8;
   private static final int COMMIT_MILLIS = 16;
@@ -24,23 +24,23 @@ public final class Dials {
 
   private final MappedByteBuffer numbers;
 
-  private Dials(MappedByteBuffer numbers) {
+  private FaultSettings(MappedByteBuffer numbers) {
     this.numbers = numbers;
   }
 
   /** Maps a file. Creates the file if it is missing. */
-  public static Dials open(Path file) {
+  public static FaultSettings open(Path file) {
     try (FileChannel channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      return new Dials(channel.map(MapMode.READ_WRITE, 0, BYTES));
+      return new FaultSettings(channel.map(MapMode.READ_WRITE, 0, BYTES));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** Sets the offset of the server's wall clock. */
-  public void clock(Duration offset) {
+  public void setClockOffset(Duration offset) {
     numbers.putLong(CLOCK_MILLIS, offset.toMillis());
   }
 
@@ -54,7 +54,7 @@ public final class Dials {
    * @param force added to each fsync of a file
    * @param commit added to each JDBC commit
    */
-  public void disk(Duration force, Duration commit) {
+  public void setDiskDelays(Duration force, Duration commit) {
     numbers.putLong(FORCE_MILLIS, force.toMillis());
     numbers.putLong(COMMIT_MILLIS, commit.toMillis());
   }
@@ -68,20 +68,20 @@ public final class Dials {
   }
 
   /** How often the server has read a skewed clock. */
-  public long clocks() {
+  public long skewedClockReads() {
     return numbers.getLong(CLOCKS);
   }
 
   synchronized void countClock() {
-    numbers.putLong(CLOCKS, clocks() + 1);
+    numbers.putLong(CLOCKS, skewedClockReads() + 1);
   }
 
   /** How many of the server's fsyncs were delayed. */
-  public long forces() {
+  public long delayedForces() {
     return numbers.getLong(FORCES);
   }
 
   synchronized void countForce() {
-    numbers.putLong(FORCES, forces() + 1);
+    numbers.putLong(FORCES, delayedForces() + 1);
   }
 }

@@ -10,7 +10,7 @@ import dev.rowan.it.Server;
  * @param listen the peer port
  * @param peerUrl the URL that the other members connect to
  */
-record Seat(int number, int port, int listen, String peerUrl) {
+record Slot(int number, int port, int listen, String peerUrl) {
   /** Starts a member in a slot. */
   @FunctionalInterface
   interface Start {
@@ -20,7 +20,7 @@ record Seat(int number, int port, int listen, String peerUrl) {
      * @param cluster all members, as in --initial-cluster
      * @param state new or existing, as in --initial-cluster-state
      */
-    Server member(Seat seat, String cluster, String state);
+    Server member(Slot slot, String cluster, String state);
   }
 
   String name() {
@@ -28,7 +28,7 @@ record Seat(int number, int port, int listen, String peerUrl) {
   }
 
   /** This member's entry in --initial-cluster. */
-  String listed() {
+  String clusterEntry() {
     return name() + "=" + peerUrl;
   }
 }

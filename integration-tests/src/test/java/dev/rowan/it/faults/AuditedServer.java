@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
  * Audits one server through several rounds of faults. One watcher follows the server throughout.
  * After each round, a new watcher reads the log for the {@link Audit}. Not thread-safe.
  */
-final class Scene implements AutoCloseable {
+final class AuditedServer implements AutoCloseable {
   /** Acknowledged writes of a round that are read back at their revisions. */
   private static final int SAMPLES = 100;
 
@@ -24,19 +24,19 @@ final class Scene implements AutoCloseable {
   private final Server server;
   private final SplittableRandom random;
   private final Audit audit = new Audit(FIRST_REVISION);
-  private final Follower follower;
+  private final ResumingWatcher watcher;
 
-  private Scene(Server server, SplittableRandom random) {
+  private AuditedServer(Server server, SplittableRandom random) {
     this.server = server;
     this.random = random;
-    this.follower = Follower.from(server, FIRST_REVISION);
+    this.watcher = ResumingWatcher.from(server, FIRST_REVISION);
   }
 
   /** Takes ownership of a server with an empty store, and prints the random seed. */
-  static Scene open(Server server) {
+  static AuditedServer open(Server server) {
     long seed = Long.getLong("rowan.crash.seed", System.nanoTime());
     System.out.println("seed: -Drowan.crash.seed=" + seed);
-    return new Scene(server, new SplittableRandom(seed));
+    return new AuditedServer(server, new SplittableRandom(seed));
   }
 
   Server server() {
@@ -53,21 +53,21 @@ final class Scene implements AutoCloseable {
   }
 
   /** Resumes the watcher after a restart of the server. */
-  void resume() {
-    follower.resume(server);
+  void resumeWatcher() {
+    watcher.resume(server);
   }
 
   /** Checks everything that was written since the last check. */
   void check(List<Write> writes) {
     try (Client client = server.client();
-        Follower log = Follower.from(server, audit.revision() + 1)) {
+        ResumingWatcher log = ResumingWatcher.from(server, audit.revision() + 1)) {
       RangeResponse now = client.kv().range(Requests.all().build());
       long revision = now.getHeader().getRevision();
       audit.check(log.awaitRevision(revision), writes);
       assertThat(audit.revision()).isEqualTo(revision);
       assertThat(now.getKvsList()).containsExactlyInAnyOrderElementsOf(audit.state());
       readBack(client, writes);
-      follower.awaitRevision(revision);
+      watcher.awaitRevision(revision);
     }
   }
 
@@ -86,16 +86,16 @@ final class Scene implements AutoCloseable {
   }
 
   /** Checks that a new watcher of all revisions receives the same events as the continuous one. */
-  void checkWhole() {
-    try (Follower whole = Follower.from(server, FIRST_REVISION)) {
+  void checkFullReplay() {
+    try (ResumingWatcher whole = ResumingWatcher.from(server, FIRST_REVISION)) {
       List<Transaction> all = whole.awaitRevision(audit.revision());
-      assertThat(all.equals(follower.seen())).as("both watchers saw the same").isTrue();
+      assertThat(all.equals(watcher.seen())).as("both watchers saw the same").isTrue();
     }
   }
 
   @Override
   public void close() {
-    follower.close();
+    watcher.close();
     server.close();
   }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * fault, the unaffected instances must respond. After it, every instance must recover by itself.
  * Not thread-safe.
  */
-final class Trouble {
+final class FaultInjector {
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
   private static final long HOLD_MILLIS_MAX = 4000;
 
@@ -28,9 +28,9 @@ final class Trouble {
 
   private final Subject subject;
   private final SplittableRandom random;
-  private final CountDownLatch through = new CountDownLatch(1);
+  private final CountDownLatch firstRoundDone = new CountDownLatch(1);
 
-  Trouble(Subject subject, SplittableRandom random) {
+  FaultInjector(Subject subject, SplittableRandom random) {
     this.subject = subject;
     this.random = random;
   }
@@ -44,46 +44,47 @@ final class Trouble {
         next.addAll(subject.faults());
         Collections.shuffle(next, Random.from(random));
       }
-      make(next.removeLast(), hold(), stop);
+      inject(next.removeLast(), nextHoldMillis(), stop);
       if (++count == subject.faults().size()) {
-        through.countDown();
+        firstRoundDone.countDown();
       }
     }
     return count;
   }
 
   /** Whether each fault has happened once. */
-  boolean isThrough() {
-    return through.getCount() == 0;
+  boolean hasInjectedAll() {
+    return firstRoundDone.getCount() == 0;
   }
 
-  private long hold() {
-    if (through.getCount() > 0) {
+  private long nextHoldMillis() {
+    if (firstRoundDone.getCount() > 0) {
       return random.nextLong(50, FIRST_HOLD_MILLIS_MAX);
     }
     return random.nextInt(12) == 0 ? LONG_HOLD_MILLIS : random.nextLong(50, HOLD_MILLIS_MAX);
   }
 
-  private void make(Fault fault, long hold, CountDownLatch stop) throws InterruptedException {
-    System.out.println(fault.name() + " for " + hold + " ms");
+  private void inject(Fault fault, long holdMillis, CountDownLatch stop)
+      throws InterruptedException {
+    System.out.println(fault.name() + " for " + holdMillis + " ms");
     fault.begin().run();
     try {
-      awaitAnswers(fault.unharmed().get(), "during " + fault.name(), stop);
-      var _ = stop.await(hold, TimeUnit.MILLISECONDS);
+      awaitResponses(fault.unaffected().get(), "during " + fault.name(), stop);
+      var _ = stop.await(holdMillis, TimeUnit.MILLISECONDS);
     } finally {
       fault.end().run();
     }
-    awaitAnswers(subject.instances(), "after " + fault.name(), stop);
+    awaitResponses(subject.instances(), "after " + fault.name(), stop);
   }
 
-  private static void awaitAnswers(List<Instance> instances, String when, CountDownLatch stop) {
-    List<Long> before = instances.stream().map(Instance::answered).toList();
+  private static void awaitResponses(List<Instance> instances, String when, CountDownLatch stop) {
+    List<Long> before = instances.stream().map(Instance::responseCount).toList();
     for (Instance instance : instances) {
-      long more = before.get(instances.indexOf(instance));
+      long countBefore = before.get(instances.indexOf(instance));
       await(instance + " " + when)
           .atMost(RECOVERY_MAX)
           .pollInterval(Duration.ofMillis(20))
-          .until(() -> instance.answered() > more || stop.getCount() == 0);
+          .until(() -> instance.responseCount() > countBefore || stop.getCount() == 0);
     }
   }
 }

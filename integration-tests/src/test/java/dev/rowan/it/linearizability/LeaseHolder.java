@@ -22,11 +22,11 @@ import java.util.function.Function;
  * Holds one lease after another, each with one key. Renews the lease at random instances for a
  * while, then lets it expire. Polls the key throughout. Not thread-safe.
  */
-final class Lessee implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+final class LeaseHolder implements AutoCloseable {
+  private static final Duration CALL_MAX = Duration.ofSeconds(2);
 
   /** Timeout for an expiry. Allows for many leader changes, each of which resets the TTL. */
-  private static final Duration END_MAX = Duration.ofSeconds(90);
+  private static final Duration EXPIRY_MAX = Duration.ofSeconds(90);
 
   private static final int TTL_SECONDS_MIN = 2;
   private static final int TTL_SECONDS_MAX = 5;
@@ -37,7 +37,7 @@ final class Lessee implements AutoCloseable {
   private final SplittableRandom random;
   private final long firstId;
   private final List<String> findings = new ArrayList<>();
-  private int ended;
+  private int expired;
   private int renewed;
 
   /**
@@ -45,7 +45,7 @@ final class Lessee implements AutoCloseable {
    *
    * @param firstId the id of the first lease; later ids count up
    */
-  Lessee(List<Instance> instances, SplittableRandom random, long firstId) {
+  LeaseHolder(List<Instance> instances, SplittableRandom random, long firstId) {
     this.instances = instances;
     this.clients = instances.stream().map(Instance::client).toList();
     this.random = random;
@@ -72,9 +72,9 @@ final class Lessee implements AutoCloseable {
   void run(CountDownLatch stop) {
     for (long id = firstId; stop.getCount() > 0; id++) {
       Lease lease = new Lease(id, random.nextLong(TTL_SECONDS_MIN, TTL_SECONDS_MAX + 1));
-      long asked = System.nanoTime();
+      long sentNanos = System.nanoTime();
       if (grant(lease) && put(lease)) {
-        live(lease, lease.endNanos(asked));
+        renewThenAwaitExpiry(lease, lease.endNanos(sentNanos));
       }
     }
   }
@@ -85,8 +85,8 @@ final class Lessee implements AutoCloseable {
   }
 
   /** The number of expired leases. Call after {@link #run} has returned. */
-  int ended() {
-    return ended;
+  int expired() {
+    return expired;
   }
 
   /** The number of successful renewals. Call after {@link #run} has returned. */
@@ -97,31 +97,31 @@ final class Lessee implements AutoCloseable {
   private boolean grant(Lease lease) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(lease.id()).setTTL(lease.ttlSeconds()).build();
-    return ask(client ->
+    return callAnyInstance(client ->
             client
                 .lease()
-                .withDeadlineAfter(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(CALL_MAX.toMillis(), TimeUnit.MILLISECONDS)
                 .leaseGrant(request))
         .isPresent();
   }
 
   private boolean put(Lease lease) {
     PutRequest request = Requests.put(lease.key(), "x").setLease(lease.id()).build();
-    return ask(client ->
-            client.kv().withDeadlineAfter(PATIENCE.toMillis(), TimeUnit.MILLISECONDS).put(request))
+    return callAnyInstance(client ->
+            client.kv().withDeadlineAfter(CALL_MAX.toMillis(), TimeUnit.MILLISECONDS).put(request))
         .isPresent();
   }
 
   /** Renews the lease a random number of times, then waits until its key is deleted. */
-  private void live(Lease lease, long firstEndNanos) {
+  private void renewThenAwaitExpiry(Lease lease, long firstEndNanos) {
     long endNanos = firstEndNanos;
     int renewals = random.nextInt(RENEWALS_MAX);
-    long deadline = System.nanoTime() + END_MAX.toNanos();
-    while (isThere(lease)) {
+    long deadline = System.nanoTime() + EXPIRY_MAX.toNanos();
+    while (keyExists(lease)) {
       if (renewals > 0 && random.nextInt(3) == 0) {
-        long asked = System.nanoTime();
+        long sentNanos = System.nanoTime();
         if (renew(lease, endNanos)) {
-          endNanos = lease.endNanos(asked);
+          endNanos = lease.endNanos(sentNanos);
         }
         renewals--;
       } else if (System.nanoTime() - deadline > 0) {
@@ -129,17 +129,17 @@ final class Lessee implements AutoCloseable {
         return;
       }
     }
-    checkTime(lease, endNanos, "its key was deleted");
-    ended++;
+    checkNotExpiredEarly(lease, endNanos, "its key was deleted");
+    expired++;
   }
 
   /** Whether a linearizable read finds the lease's key. Returns true if the read fails. */
-  private boolean isThere(Lease lease) {
+  private boolean keyExists(Lease lease) {
     RangeRequest request = Requests.get(lease.key()).build();
-    return ask(client ->
+    return callAnyInstance(client ->
             client
                 .kv()
-                .withDeadlineAfter(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(CALL_MAX.toMillis(), TimeUnit.MILLISECONDS)
                 .range(request))
         .map(response -> response.getCount() > 0)
         .orElse(true);
@@ -150,13 +150,13 @@ final class Lessee implements AutoCloseable {
     int which = random.nextInt(instances.size());
     try (LeaseSession session = clients.get(which).keepAlive()) {
       session.renew(lease.id());
-      Received<LeaseKeepAliveResponse> answer = session.stream().poll(PATIENCE).orElse(null);
-      if (!(answer instanceof Received.Response<LeaseKeepAliveResponse>(var response))) {
+      Received<LeaseKeepAliveResponse> result = session.stream().poll(CALL_MAX).orElse(null);
+      if (!(result instanceof Received.Response<LeaseKeepAliveResponse>(var response))) {
         return false;
       }
-      instances.get(which).answers();
+      instances.get(which).countResponse();
       if (response.getTTL() <= 0) {
-        checkTime(lease, endNanos, "its renewal returned no TTL");
+        checkNotExpiredEarly(lease, endNanos, "its renewal returned no TTL");
         return false;
       }
       renewed++;
@@ -164,7 +164,7 @@ final class Lessee implements AutoCloseable {
     }
   }
 
-  private void checkTime(Lease lease, long endNanos, String what) {
+  private void checkNotExpiredEarly(Lease lease, long endNanos, String what) {
     long early = endNanos - System.nanoTime();
     if (early > 0) {
       findings.add(
@@ -174,13 +174,13 @@ final class Lessee implements AutoCloseable {
   }
 
   /** Calls a random instance. Returns empty after an error. */
-  private <R> Optional<R> ask(Function<Client, R> request) {
+  private <R> Optional<R> callAnyInstance(Function<Client, R> request) {
     int which = random.nextInt(instances.size());
     clients.get(which).channel().resetConnectBackoff();
     try {
-      R answer = request.apply(clients.get(which));
-      instances.get(which).answers();
-      return Optional.of(answer);
+      R result = request.apply(clients.get(which));
+      instances.get(which).countResponse();
+      return Optional.of(result);
     } catch (StatusRuntimeException e) {
       return Optional.empty();
     }

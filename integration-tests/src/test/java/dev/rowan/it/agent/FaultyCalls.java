@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The skewed clock and the slow disk of a server under test. Redirected classes call these methods.
  */
-public final class Disturbed {
+public final class FaultyCalls {
   /** Set before any other class of the server is loaded. */
-  private static volatile @Nullable Dials dials;
+  private static volatile @Nullable FaultSettings settings;
 
-  private Disturbed() {}
+  private FaultyCalls() {}
 
-  static void turnedBy(Dials shared) {
-    dials = shared;
+  static void install(FaultSettings shared) {
+    settings = shared;
   }
 
-  private static Dials dials() {
-    Dials now = dials;
+  private static FaultSettings settings() {
+    FaultSettings now = settings;
     if (now == null) {
       throw new IllegalStateException("the agent has not started");
     }
@@ -43,27 +43,27 @@ public final class Disturbed {
   }
 
   private static long offsetMillis() {
-    long offset = dials().clockMillis();
+    long offset = settings().clockMillis();
     if (offset != 0) {
-      dials().countClock();
+      settings().countClock();
     }
     return offset;
   }
 
   /** Replaces {@link Clock#systemUTC}. */
   public static Clock clock() {
-    return new Wrong(ZoneOffset.UTC);
+    return new SkewedClock(ZoneOffset.UTC);
   }
 
   /** Replaces {@link Clock#systemDefaultZone}. */
   public static Clock localClock() {
-    return new Wrong(ZoneId.systemDefault());
+    return new SkewedClock(ZoneId.systemDefault());
   }
 
-  private static final class Wrong extends Clock {
+  private static final class SkewedClock extends Clock {
     private final ZoneId zone;
 
-    Wrong(ZoneId zone) {
+    SkewedClock(ZoneId zone) {
       this.zone = zone;
     }
 
@@ -74,7 +74,7 @@ public final class Disturbed {
 
     @Override
     public Clock withZone(ZoneId other) {
-      return new Wrong(other);
+      return new SkewedClock(other);
     }
 
     @Override
@@ -85,9 +85,9 @@ public final class Disturbed {
 
   /** Replaces {@link FileChannel#force}. The data becomes durable only after the delay. */
   public static void force(FileChannel channel, boolean metadata) throws IOException {
-    long millis = dials().forceMillis();
+    long millis = settings().forceMillis();
     if (millis > 0) {
-      dials().countForce();
+      settings().countForce();
       try {
         Thread.sleep(millis);
       } catch (InterruptedException e) {
@@ -100,7 +100,7 @@ public final class Disturbed {
 
   /** Replaces {@link Connection#commit}. */
   public static void commit(Connection connection) throws SQLException {
-    long millis = dials().commitMillis();
+    long millis = settings().commitMillis();
     if (millis > 0) {
       try {
         Thread.sleep(millis);

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * Detects stalls of the whole machine, so that tests don't blame a server for them. A thread wakes
  * every 50 ms and measures how late it is.
  */
-final class Pulse implements AutoCloseable {
+final class StallDetector implements AutoCloseable {
   private static final Duration PERIOD = Duration.ofMillis(50);
 
   private final CountDownLatch stop = new CountDownLatch(1);
@@ -29,7 +29,7 @@ final class Pulse implements AutoCloseable {
   }
 
   /** The longest stall so far. */
-  Duration longestPause() {
+  Duration longest() {
     return Duration.ofNanos(longestNanos);
   }
 

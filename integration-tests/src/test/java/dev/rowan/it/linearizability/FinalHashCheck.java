@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.List;
 
 /** Checks that all instances end a run with the same hash, which also covers old revisions. */
-final class LastHashes {
+final class FinalHashCheck {
   /** Time for the hashes to converge. An instance may apply a compaction late. */
-  private static final Duration SAME_MAX = Duration.ofSeconds(20);
+  private static final Duration CONVERGENCE_MAX = Duration.ofSeconds(20);
 
   private record Hash(int hash, long compactRevision) {}
 
-  private LastHashes() {}
+  private FinalHashCheck() {}
 
   /**
    * Compares the hashes of all instances, and returns the findings. No client may write meanwhile.
@@ -21,18 +21,18 @@ final class LastHashes {
    * @param revision a revision that all instances have reached
    */
   static List<String> check(Subject subject, long revision) {
-    long deadline = System.nanoTime() + SAME_MAX.toNanos();
-    List<Hash> hashes = ask(subject, revision);
+    long deadline = System.nanoTime() + CONVERGENCE_MAX.toNanos();
+    List<Hash> hashes = fetchHashes(subject, revision);
     while (hashes.stream().distinct().count() > 1) {
       if (System.nanoTime() - deadline > 0) {
         return List.of("the hashes to revision " + revision + " differ: " + hashes);
       }
-      hashes = ask(subject, revision);
+      hashes = fetchHashes(subject, revision);
     }
     return List.of();
   }
 
-  private static List<Hash> ask(Subject subject, long revision) {
+  private static List<Hash> fetchHashes(Subject subject, long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     return subject.instances().stream()
         .map(instance -> {

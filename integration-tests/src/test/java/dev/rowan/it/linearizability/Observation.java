@@ -7,9 +7,9 @@ package dev.rowan.it.linearizability;
  * @param place the observed place, see {@link Placed}
  * @param by the observer, for findings
  */
-record Sighting(long time, long place, String by) {
+record Observation(long time, long place, String by) {
   /** A client received a revision. */
-  static Sighting of(long time, long revision, String by) {
-    return new Sighting(time, Placed.after(revision), by);
+  static Observation of(long time, long revision, String by) {
+    return new Observation(time, Placed.after(revision), by);
   }
 }

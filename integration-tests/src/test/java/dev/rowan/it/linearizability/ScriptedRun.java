@@ -14,10 +14,10 @@ import java.util.TreeMap;
  * the times of its request and response. The order of the steps is the total order. Not
  * thread-safe.
  */
-final class Story {
+final class ScriptedRun {
   final NavigableMap<Long, List<Event>> transactions = new TreeMap<>();
   final List<Operation> operations = new ArrayList<>();
-  final List<Sighting> sightings = new ArrayList<>();
+  final List<Observation> observations = new ArrayList<>();
   long compacted;
 
   Log log() {
@@ -30,34 +30,35 @@ final class Story {
   }
 
   /** Drops all events of a revision except the first. */
-  void halve(long revision) {
+  void keepFirstEvent(long revision) {
     transactions.put(revision, events(revision).subList(0, 1));
   }
 
   /** Applies a request, records its response, and returns the response. */
-  Message does(Message request, long invoked, long returned) {
-    Message response = happens(request);
-    tells(request, invoked, returned, response);
+  Message applyAndRecord(Message request, long invoked, long returned) {
+    Message response = apply(request);
+    recordResponse(request, invoked, returned, response);
     return response;
   }
 
   /** Records a response, which need not be correct. Applies nothing. */
-  void tells(Message request, long invoked, long returned, Message response) {
-    add(request, invoked, returned, new Operation.Answered(response));
+  void recordResponse(Message request, long invoked, long returned, Message response) {
+    add(request, invoked, returned, new Operation.Succeeded(response));
   }
 
   /** Records a rejection. */
-  void rejects(Message request, long invoked, long returned, Status.Code code, String text) {
+  void recordRejection(
+      Message request, long invoked, long returned, Status.Code code, String text) {
     add(request, invoked, returned, new Operation.Rejected(code, text));
   }
 
   /** Records a request of unknown outcome. */
-  void leavesOpen(Message request, long invoked) {
-    add(request, invoked, Long.MAX_VALUE, new Operation.Open("UNAVAILABLE"));
+  void recordUnknown(Message request, long invoked) {
+    add(request, invoked, Long.MAX_VALUE, new Operation.Unknown("UNAVAILABLE"));
   }
 
   /** Applies a request without recording an operation. */
-  Message happens(Message request) {
+  Message apply(Message request) {
     Log log = log();
     Model.Result result = Model.apply(request, log, log.last());
     if (!result.events().isEmpty()) {
@@ -67,8 +68,8 @@ final class Story {
   }
 
   /** Records a read that was served from an older state. */
-  void readsAt(long revision, Message request, long invoked, long returned) {
-    tells(request, invoked, returned, Model.apply(request, log(), revision).response());
+  void recordReadAt(long revision, Message request, long invoked, long returned) {
+    recordResponse(request, invoked, returned, Model.apply(request, log(), revision).response());
   }
 
   private void add(Message request, long invoked, long returned, Operation.Outcome outcome) {
@@ -76,6 +77,6 @@ final class Story {
   }
 
   List<String> findings() {
-    return Linearizability.judge(log(), operations, sightings, compacted);
+    return Linearizability.check(log(), operations, observations, compacted);
   }
 }

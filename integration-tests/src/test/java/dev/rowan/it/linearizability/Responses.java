@@ -10,11 +10,11 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import io.grpc.Status;
 
 /** Reads the parts that all API responses share. */
-final class Answers {
-  private Answers() {}
+final class Responses {
+  private Responses() {}
 
   /** Whether a learner rejected the request. Such a request had no effect. */
-  static boolean fromLearner(Status status) {
+  static boolean isLearnerRejection(Status status) {
     return status.getCode() == Status.Code.FAILED_PRECONDITION
         && "etcdserver: rpc not supported for learner".equals(status.getDescription());
   }
@@ -25,7 +25,7 @@ final class Answers {
   }
 
   /** Removes the header fields that differ between servers. Only the revision remains. */
-  static Message plain(Message response) {
+  static Message normalize(Message response) {
     ResponseHeader header = ResponseHeader.newBuilder().setRevision(revision(response)).build();
     return response.toBuilder().setField(header(response), header).build();
   }
@@ -39,7 +39,7 @@ final class Answers {
     return switch (response) {
       case PutResponse ignored -> true;
       case DeleteRangeResponse delete -> delete.getDeleted() > 0;
-      case TxnResponse txn -> txn.getResponsesList().stream().anyMatch(Answers::wrote);
+      case TxnResponse txn -> txn.getResponsesList().stream().anyMatch(Responses::wrote);
       default -> false;
     };
   }

@@ -1,7 +1,7 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.linearizability.Operation.Answered;
-import dev.rowan.it.linearizability.Operation.Open;
+import dev.rowan.it.linearizability.Operation.Succeeded;
+import dev.rowan.it.linearizability.Operation.Unknown;
 import dev.rowan.it.linearizability.WatchRecord.Arrival;
 import dev.rowan.proto.mvccpb.Event;
 import java.util.ArrayList;
@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * Runs both checks on a run: {@link Linearizability} on the responses, and {@link WatchRules} on
  * the events.
  */
-final class Verdict {
-  private Verdict() {}
+final class RunCheck {
+  private RunCheck() {}
 
   /**
    * Returns the findings.
@@ -25,16 +25,16 @@ final class Verdict {
    * @param records the log's watcher first; the watchers of all keys must together cover every
    *     revision
    */
-  static List<String> of(Journal journal, List<WatchRecord> records) {
+  static List<String> check(Journal journal, List<WatchRecord> records) {
     List<Operation> operations = journal.operations();
     Log log = Log.of(transactions(records));
-    summarise(operations, records, log);
-    List<Sighting> sightings =
-        records.stream().flatMap(record -> record.sightings().stream()).toList();
+    printSummary(operations, records, log);
+    List<Observation> observations =
+        records.stream().flatMap(record -> record.observations().stream()).toList();
     List<String> findings =
-        new ArrayList<>(Linearizability.judge(log, operations, sightings, journal.compacted()));
+        new ArrayList<>(Linearizability.check(log, operations, observations, journal.compacted()));
     for (WatchRecord record : records) {
-      findings.addAll(WatchRules.judge(record, log, journal.compacted()));
+      findings.addAll(WatchRules.check(record, log, journal.compacted()));
     }
     return findings;
   }
@@ -69,9 +69,9 @@ final class Verdict {
     return seen;
   }
 
-  private static void summarise(List<Operation> operations, List<WatchRecord> records, Log log) {
-    long answered = operations.stream().filter(one -> one.outcome() instanceof Answered).count();
-    long unknown = operations.stream().filter(one -> one.outcome() instanceof Open).count();
+  private static void printSummary(List<Operation> operations, List<WatchRecord> records, Log log) {
+    long succeeded = operations.stream().filter(one -> one.outcome() instanceof Succeeded).count();
+    long unknown = operations.stream().filter(one -> one.outcome() instanceof Unknown).count();
     long events =
         records.stream()
             .flatMap(record -> record.arrivals().stream())
@@ -85,6 +85,6 @@ final class Verdict {
     System.out.printf(
         "%d operations (%d succeeded, %d unknown), %d revisions, %d watch streams, %d events,"
             + " %d fragments%n",
-        operations.size(), answered, unknown, log.last(), records.size(), events, fragments);
+        operations.size(), succeeded, unknown, log.last(), records.size(), events, fragments);
   }
 }

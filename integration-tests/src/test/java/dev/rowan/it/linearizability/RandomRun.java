@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import com.google.protobuf.Message;
 import dev.rowan.it.Client;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.it.linearizability.Operation.Answered;
+import dev.rowan.it.linearizability.Operation.Succeeded;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import io.grpc.StatusRuntimeException;
@@ -21,24 +21,24 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * One random run. Clients, watchers and faults run for a while, and then all instances must
- * recover. {@link Verdict} checks the recorded operations. Single use, not thread-safe.
+ * recover. {@link RunCheck} checks the recorded operations. Single use, not thread-safe.
  */
-final class Trial {
+final class RandomRun {
   private static final int CALLERS = 9;
 
   /** The maximum number of watchers in a run. Each keeps all its responses in memory. */
   private static final int WATCHES_MAX = 60;
 
   private static final int RESPONSES_MAX = 3000;
-  private static final Duration SETTLED_MAX = Duration.ofSeconds(60);
+  private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
 
   /** The longest extension of a run that has too few responses or faults. */
-  private static final Duration THROUGH_MAX = Duration.ofMinutes(5);
+  private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
    * A run needs this many responses per second of its nominal duration. A slow machine runs longer.
    */
-  private static final int ANSWERS_PER_SECOND_MIN = 5;
+  private static final int RESPONSES_PER_SECOND_MIN = 5;
 
   /** The maximum number of revisions that a compaction retains. */
   private static final int KEPT_REVISIONS_MAX = 3000;
@@ -59,14 +59,14 @@ final class Trial {
   private final List<Future<?>> watching = new ArrayList<>();
 
   /** Findings about too few responses or faults. */
-  private final List<String> lacking = new ArrayList<>();
+  private final List<String> coverageFindings = new ArrayList<>();
 
   /**
    * Prepares a run.
    *
    * @param compacting whether to compact the store at random times
    */
-  Trial(Subject subject, SplittableRandom random, boolean compacting) {
+  RandomRun(Subject subject, SplittableRandom random, boolean compacting) {
     this.subject = subject;
     this.random = random;
     this.compacting = compacting;
@@ -82,27 +82,27 @@ final class Trial {
       throws InterruptedException, ExecutionException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       try {
-        disturb(threads, time, eachFault);
-        end();
+        runWorkload(threads, time, eachFault);
+        awaitRecovery();
       } finally {
         stop.countDown();
         watches.forEach(watch -> watch.finish(0));
       }
     }
-    List<String> findings = verdict();
-    findings.addAll(lacking);
+    List<String> findings = collectFindings();
+    findings.addAll(coverageFindings);
     return findings;
   }
 
   /** Whether the run has had enough responses and faults for a meaningful check. */
-  private boolean isEnough(Duration time, boolean eachFault, Trouble trouble) {
-    long answered =
-        journal.operations().stream().filter(one -> one.outcome() instanceof Answered).count();
-    return answered >= time.toSeconds() * ANSWERS_PER_SECOND_MIN
-        && (!eachFault || trouble.isThrough());
+  private boolean hasEnoughCoverage(Duration time, boolean eachFault, FaultInjector injector) {
+    long succeeded =
+        journal.operations().stream().filter(one -> one.outcome() instanceof Succeeded).count();
+    return succeeded >= time.toSeconds() * RESPONSES_PER_SECOND_MIN
+        && (!eachFault || injector.hasInjectedAll());
   }
 
-  private void disturb(ExecutorService threads, Duration time, boolean eachFault)
+  private void runWorkload(ExecutorService threads, Duration time, boolean eachFault)
       throws InterruptedException, ExecutionException {
     List<Future<?>> calling = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
@@ -110,24 +110,24 @@ final class Trial {
       calling.add(threads.submit(() -> callUntilStopped(caller)));
     }
     for (int i = 0; i < subject.instances().size(); i++) {
-      watch(threads, "follower " + i, i, EVERYTHING, Integer.MAX_VALUE);
+      watch(threads, "full watcher " + i, i, EVERYTHING, Integer.MAX_VALUE);
     }
-    Trouble trouble = new Trouble(subject, random.split());
-    Future<Integer> faults = threads.submit(() -> trouble.run(stop));
+    FaultInjector injector = new FaultInjector(subject, random.split());
+    Future<Integer> faults = threads.submit(() -> injector.run(stop));
     long began = System.nanoTime();
     Duration took = Duration.ZERO;
-    while ((took.compareTo(time) < 0 || !isEnough(time, eachFault, trouble))
-        && took.compareTo(time.plus(THROUGH_MAX)) < 0
+    while ((took.compareTo(time) < 0 || !hasEnoughCoverage(time, eachFault, injector))
+        && took.compareTo(time.plus(OVERTIME_MAX)) < 0
         && !faults.isDone()) {
-      watchSomething(threads);
+      startRandomWatch(threads);
       compactSometimes();
       var _ = stop.await(random.nextLong(100, 1500), TimeUnit.MILLISECONDS);
       took = Duration.ofNanos(System.nanoTime() - began);
     }
     stop.countDown();
     System.out.println(faults.get() + " faults");
-    if (!isEnough(time, eachFault, trouble)) {
-      lacking.add("too few responses or faults in " + took);
+    if (!hasEnoughCoverage(time, eachFault, injector)) {
+      coverageFindings.add("too few responses or faults in " + took);
     }
     for (Future<?> one : calling) {
       one.get();
@@ -161,7 +161,7 @@ final class Trial {
     watching.add(threads.submit(watch));
   }
 
-  private void watchSomething(ExecutorService threads) {
+  private void startRandomWatch(ExecutorService threads) {
     if (watches.size() < WATCHES_MAX) {
       long oldest = Math.max(Log.FIRST_REVISION + 1, journal.compacted());
       watch(
@@ -178,7 +178,7 @@ final class Trial {
     if (!compacting || revision <= journal.compacted() || random.nextInt(3) > 0) {
       return;
     }
-    journal.compacts(revision);
+    journal.recordCompaction(revision);
     Instance instance = subject.instances().get(random.nextInt(subject.instances().size()));
     CompactionRequest request =
         CompactionRequest.newBuilder()
@@ -196,13 +196,13 @@ final class Trial {
    * After the last fault, each instance writes one key, which flushes its pending work. Each then
    * reads all keys. Every watcher must reach the last of these revisions.
    */
-  private void end() throws InterruptedException, ExecutionException {
+  private void awaitRecovery() throws InterruptedException, ExecutionException {
     try (Caller caller = caller("end")) {
       for (int i = 0; i < subject.instances().size(); i++) {
-        insist(caller, i, Requests.put("end", "at " + i).build());
+        retryUntilSuccess(caller, i, Requests.put("end", "at " + i).build());
       }
       for (int i = 0; i < subject.instances().size(); i++) {
-        insist(caller, i, Requests.all().build());
+        retryUntilSuccess(caller, i, Requests.all().build());
       }
     }
     watches.forEach(watch -> watch.finish(journal.revision()));
@@ -211,18 +211,18 @@ final class Trial {
     }
   }
 
-  private void insist(Caller caller, int instance, Message request) {
-    long deadline = System.nanoTime() + SETTLED_MAX.toNanos();
-    Optional<Message> answer = caller.ask(instance, request);
-    while (answer.isEmpty()) {
+  private void retryUntilSuccess(Caller caller, int instance, Message request) {
+    long deadline = System.nanoTime() + RECOVERY_MAX.toNanos();
+    Optional<Message> response = caller.call(instance, request);
+    while (response.isEmpty()) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError(subject.instances().get(instance) + " did not recover");
       }
-      answer = caller.ask(instance, request);
+      response = caller.call(instance, request);
     }
   }
 
-  private List<String> verdict() throws InterruptedException, ExecutionException {
+  private List<String> collectFindings() throws InterruptedException, ExecutionException {
     Watch log =
         new Watch(
             "log",
@@ -240,9 +240,9 @@ final class Trial {
     watches.forEach(watch -> findings.addAll(watch.findings()));
     List<WatchRecord> records =
         watches.stream().flatMap(watch -> watch.records().stream()).toList();
-    findings.addAll(Verdict.of(journal, records));
-    findings.addAll(LastLeases.check(subject, leases));
-    findings.addAll(LastHashes.check(subject, journal.revision()));
+    findings.addAll(RunCheck.check(journal, records));
+    findings.addAll(FinalLeaseCheck.check(subject, leases));
+    findings.addAll(FinalHashCheck.check(subject, journal.revision()));
     for (Instance instance : subject.instances()) {
       if (!instance.isAlive()) {
         findings.add(instance + " exited unexpectedly");

@@ -13,11 +13,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Checks that every instance reports the right keys for each lease at the end of a run. */
-final class LastLeases {
+final class FinalLeaseCheck {
   /** A run grants thousands of leases. Only this many of the newest are checked. */
-  private static final int ASKED_MAX = 50;
+  private static final int CHECKED_MAX = 50;
 
-  private LastLeases() {}
+  private FinalLeaseCheck() {}
 
   /** Queries every instance, and returns the findings. No client may write meanwhile. */
   static List<String> check(Subject subject, Leases leases) {
@@ -26,7 +26,7 @@ final class LastLeases {
     for (Instance instance : subject.instances()) {
       try (Client client = instance.client()) {
         List<KeyValue> kvs = client.kv().range(Requests.all().build()).getKvsList();
-        for (long id : all.subList(Math.max(0, all.size() - ASKED_MAX), all.size())) {
+        for (long id : all.subList(Math.max(0, all.size() - CHECKED_MAX), all.size())) {
           Set<ByteString> attached =
               kvs.stream()
                   .filter(kv -> kv.getLease() == id)
