@@ -345,7 +345,10 @@ public final class Store implements AutoCloseable {
     }
 
     private void notifySubscribers(Consumer<CommitListener> notification) {
-      for (CommitListener subscriber : subscribers) {
+      if (subscribers.isEmpty()) {
+        return;
+      }
+      for (CommitListener subscriber : List.copyOf(subscribers)) {
         try {
           notification.accept(subscriber);
         } catch (RuntimeException e) {

@@ -2,7 +2,6 @@ package dev.rowan.dialects.sql;
 
 import static dev.rowan.migrations.Tables.HEAD;
 import static dev.rowan.migrations.Tables.HISTORY_STATE;
-import static dev.rowan.migrations.Tables.INSTANCE;
 import static dev.rowan.migrations.Tables.LOG;
 import static dev.rowan.migrations.Tables.META;
 import static dev.rowan.migrations.Tables.MOMENT;
@@ -19,6 +18,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.val;
 
+import dev.rowan.migrations.Tables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,26 +118,34 @@ public final class StatementRenderer {
       case SCHEMA_VERSION -> select(STORE.SCHEMA_VERSION).from(STORE);
       case ANNOUNCE ->
           insertInto(
-                  INSTANCE,
-                  INSTANCE.ID,
-                  INSTANCE.MEMBER_ID,
-                  INSTANCE.NAME,
-                  INSTANCE.CLIENT_URLS,
-                  INSTANCE.JOINED,
-                  INSTANCE.SEEN)
+                  Tables.INSTANCE,
+                  Tables.INSTANCE.ID,
+                  Tables.INSTANCE.MEMBER_ID,
+                  Tables.INSTANCE.NAME,
+                  Tables.INSTANCE.CLIENT_URLS,
+                  Tables.INSTANCE.JOINED,
+                  Tables.INSTANCE.SEEN)
               .values(number(), number(), val(""), val(""), now(), now())
-              .onConflict(INSTANCE.ID)
+              .onConflict(Tables.INSTANCE.ID)
               .doUpdate()
-              .set(INSTANCE.SEEN, now())
-              .set(INSTANCE.CLIENT_URLS, val(""));
+              .set(Tables.INSTANCE.SEEN, now())
+              .set(Tables.INSTANCE.CLIENT_URLS, val(""));
       case FORGET_INSTANCES ->
-          deleteFrom(INSTANCE).where(INSTANCE.SEEN.lt(ago(Duration.ofDays(1))));
+          deleteFrom(Tables.INSTANCE).where(Tables.INSTANCE.SEEN.lt(ago(Duration.ofDays(1))));
       case LIVE_INSTANCES ->
-          select(INSTANCE.ID, INSTANCE.MEMBER_ID, INSTANCE.NAME, INSTANCE.CLIENT_URLS)
-              .from(INSTANCE)
-              .where(INSTANCE.ID.eq(number()).or(INSTANCE.SEEN.gt(ago(Rendered.INSTANCE_LIVES))))
-              .orderBy(INSTANCE.JOINED, INSTANCE.ID);
-      case LEAVE -> deleteFrom(INSTANCE).where(INSTANCE.ID.eq(number()));
+          select(
+                  Tables.INSTANCE.ID,
+                  Tables.INSTANCE.MEMBER_ID,
+                  Tables.INSTANCE.NAME,
+                  Tables.INSTANCE.CLIENT_URLS)
+              .from(Tables.INSTANCE)
+              .where(
+                  Tables.INSTANCE
+                      .ID
+                      .eq(number())
+                      .or(Tables.INSTANCE.SEEN.gt(ago(Rendered.INSTANCE_LIVES))))
+              .orderBy(Tables.INSTANCE.JOINED, Tables.INSTANCE.ID);
+      case LEAVE -> deleteFrom(Tables.INSTANCE).where(Tables.INSTANCE.ID.eq(number()));
 
       case NEWEST_ID -> select(max(LOG.ID)).from(LOG);
       case LAST_OF_NEXT_IDS -> {

@@ -20,6 +20,7 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,7 +95,8 @@ public final class Snapshots {
       SnapshotFile snapshot = new SnapshotFile(temp, store.index().view(), store.identity());
       store.log().scanUnpruned(snapshot);
       if (!hold.isHeld()) {
-        throw new LogException.Unavailable("reading the store took more than an hour", null);
+        throw new LogException.Unavailable(
+            "reading the store took more than an hour", new TimeoutException());
       }
       snapshot.finish();
     } catch (UncheckedIOException e) {
