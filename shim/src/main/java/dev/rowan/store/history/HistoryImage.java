@@ -7,6 +7,7 @@ import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.alarm.AlarmRows;
@@ -77,14 +78,18 @@ public final class HistoryImage {
     return view;
   }
 
+  /** Brings back a lease that has ended, for a minute. */
+  public static MetaRow endedLease(long lease) {
+    return new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS));
+  }
+
   /** Visits the store as {@link RevisionLog#scan} does. */
   public void scan(RevisionLog.ScanVisitor visitor) throws LogException {
     Set<Long> leases = leases();
-    log.scan(0, new Settings(visitor, leases));
-    for (long lease : leases) {
-      visitor.meta(
-          new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS)));
-    }
+    MetaRows meta = new MetaRows();
+    log.scan(0, new Settings(visitor, meta, leases));
+    leases.forEach(lease -> meta.apply(endedLease(lease)));
+    meta.all().forEach(visitor::meta);
     long[] ids = ids();
     boolean pruned = false;
     for (int from = 0; from < ids.length; from += ROWS_PER_READ) {
@@ -152,7 +157,10 @@ public final class HistoryImage {
     /** The leases of the image's keys. The scan passes on each live lease and removes it here. */
     private final Set<Long> leases;
 
-    Settings(RevisionLog.ScanVisitor visitor, Set<Long> leases) {
+    private final MetaRows meta;
+
+    Settings(RevisionLog.ScanVisitor visitor, MetaRows meta, Set<Long> leases) {
+      this.meta = meta;
       this.visitor = visitor;
       this.leases = leases;
     }
@@ -172,7 +180,7 @@ public final class HistoryImage {
               ? leases.remove(LeaseRows.leaseId(row.id()))
               : !row.bucket().equals(AlarmRows.BUCKET);
       if (wanted) {
-        visitor.meta(row);
+        meta.apply(row);
       }
     }
 

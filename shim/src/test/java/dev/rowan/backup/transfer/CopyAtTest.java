@@ -82,6 +82,28 @@ class CopyAtTest {
     check(endpoint("restored.db"));
   }
 
+  /** A snapshot file needs its leases in the order of their ids. */
+  @Test
+  void endedLeaseIsExportedTogetherWithALiveOne() throws Exception {
+    Endpoint store = Endpoint.parse("", folder.resolve("leases"));
+    try (SmallStore small = SmallStore.keeping(folder.resolve("leases"))) {
+      for (long lease = 1; lease <= 2; lease++) {
+        small.run(
+            new Command.LeaseGrant(
+                LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build()));
+        small.put("key" + lease, "x", lease);
+      }
+      small.run(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build()));
+    }
+    Path file = folder.resolve("snapshot.db");
+
+    var _ = Export.write(store, file, revision(3), Progress.IGNORED);
+
+    var source = new RestoreSource(file, false, 0);
+    assertThat(Restore.restore(source, endpoint("restored.db"), Progress.IGNORED).text("restored"))
+        .contains("2 leases");
+  }
+
   @Test
   void aMomentThatIsNotThereIsRejected() {
     assertThatThrownBy(() -> Copy.copy(from, endpoint("copy.db"), revision(99), Progress.IGNORED))
