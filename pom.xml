@@ -47,6 +47,8 @@
     <hikari.version>7.1.0</hikari.version>
     <flyway.version>13.12.0</flyway.version>
     <jooq.version>3.21.10</jooq.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <tink.version>1.24.0</tink.version>
     <jaxb-api.version>4.0.5</jaxb-api.version>
     <jetbrains-annotations.version>26.1.0</jetbrains-annotations.version>
     <caffeine.version>3.2.3</caffeine.version>
@@ -233,6 +235,18 @@
         <groupId>io.opentelemetry.proto</groupId>
         <artifactId>opentelemetry-proto</artifactId>
         <version>${opentelemetry-proto.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${aws-sdk.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.crypto.tink</groupId>
+        <artifactId>tink</artifactId>
+        <version>${tink.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jooq</groupId>

@@ -204,6 +204,18 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
+  /** So a server without S3 loads nothing of the SDK. */
+  @Test
+  void onlyTheS3BucketKnowsTheAwsSdk() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.S3Bucket(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("software.amazon..")
+        .check(ROWAN);
+  }
+
   @Test
   void theWireKnowsNobody() {
     noClasses().that(GENERATED).should().dependOnClassesThat(OURS.and(not(GENERATED))).check(ROWAN);
@@ -275,6 +287,8 @@ class ArchitectureTest {
             "dev.rowan.backup.transfer",
             "dev.rowan.quorum",
             "dev.rowan.store.resources",
+            "dev.rowan.backup.archive",
+            "dev.rowan.backup.continuous",
             "dev.rowan.backup.snapshot")
         .should()
         .callMethodWhere(
@@ -375,6 +389,8 @@ class ArchitectureTest {
         .and(not(OF_WARMUP))
         .and()
         .doNotHaveSimpleName("BlockingClient")
+        .and()
+        .doNotHaveSimpleName("Downloads")
         .and()
         .doNotHaveSimpleName("PeerThreads")
         .and()

@@ -17,7 +17,7 @@ final class Help {
     text.append("Serves the etcd v3 API from a SQLite file, a SQL database or a quorum.\n");
     text.append(
         "With restore, import, export or copy it moves a store instead, and with history,\n");
-    text.append("show or deleted it prints what a store held.\n");
+    text.append("show or deleted it prints what a store held. With backup it reads an archive.\n");
     text.append("Each flag can also be set as a variable: --data-dir as ETCD_DATA_DIR.\n");
     for (Flag.Group group : Flag.Group.values()) {
       text.append('\n').append(group.title).append(":\n");

@@ -8,14 +8,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a moment of the past from an argument: a time, a duration ago, or a revision. */
 final class MomentArgument {
   private static final Pattern REVISION = Pattern.compile("[1-9][0-9]{0,17}");
-  private static final Pattern DAYS = Pattern.compile("([0-9]{1,5})d([0-9.].*)?");
 
   /** How far in the future a time may be: it may come from a server whose clock is ahead. */
   private static final Duration CLOCKS_DIFFER_MAX = Duration.ofMinutes(10);
@@ -42,7 +40,7 @@ final class MomentArgument {
 
   private static @Nullable Instant time(String text) {
     try {
-      Duration ago = ago(text);
+      Duration ago = GoDuration.parseWithDays(text);
       return ago.isPositive() ? Instant.now().minus(ago) : null;
     } catch (IllegalArgumentException e) {
       // It may be a time.
@@ -52,16 +50,5 @@ final class MomentArgument {
     } catch (DateTimeParseException e) {
       return null;
     }
-  }
-
-  /** Days are common here, and Go's durations have none. */
-  private static Duration ago(String text) {
-    Matcher days = DAYS.matcher(text);
-    if (!days.matches()) {
-      return GoDuration.parse(text);
-    }
-    Duration whole = Duration.ofDays(Long.parseLong(days.group(1)));
-    String rest = days.group(2);
-    return rest == null ? whole : whole.plus(GoDuration.parse(rest));
   }
 }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands of {@code rowan}, in the order of its help. */
 enum Subcommand {
-  RESTORE("SNAPSHOT [flags]", (args, env, _) -> RestoreOptions.parse(args, env)),
+  RESTORE("SNAPSHOT|URL [flags]", (args, env, _) -> RestoreOptions.parse(args, env)),
+  BACKUP("list|verify [URL]", (args, env, _) -> ArchiveOptions.parse(args, env)),
   IMPORT("--from SOURCE [flags]", (args, env, _) -> TransferOptions.importing(args, env)),
   EXPORT("FILE [flags]", (args, env, _) -> TransferOptions.export(args, env)),
   COPY("FROM TO", (args, env, _) -> TransferOptions.copy(args, env)),

@@ -1,6 +1,8 @@
 package dev.rowan.cli;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveRestore;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.HostPort;
@@ -8,6 +10,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.BackupOptions;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.Flags;
@@ -116,10 +119,14 @@ final class TransferOptions {
       Writes a store to a new etcd snapshot file, for etcdutl snapshot restore or rowan restore.
       Stop Rowan before you export a SQLite database, or run etcdctl snapshot save instead.
 
+        --backup-url <URL>
+            Export this archive instead of a store: s3://bucket/prefix or file:///folder.
         --at <time>
             Export the store as it was then, without earlier revisions. A time like
-            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server.
+            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server,
+            or an archive.
       """
+          + ArchiveOptions.ACCESS_HELP
           + STORE_HELP;
 
   private TransferOptions() {}
@@ -199,18 +206,35 @@ final class TransferOptions {
   }
 
   static Invocation export(List<String> args, Map<String, String> env) throws UsageException {
-    Arguments given = Arguments.read(args, new CommandFlags(EXPORT, STORE, Set.of(AT), Set.of()));
+    Set<Flag> flags = ArchiveOptions.withAccess(STORE);
+    flags.add(Flag.BACKUP_URL);
+    Arguments given = Arguments.read(args, new CommandFlags(EXPORT, flags, Set.of(AT), Set.of()));
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(EXPORT_HELP);
     }
     if (given.others().isEmpty()) {
       throw new UsageException("export needs the path of a new file");
     }
+    if (BackupOptions.isUrl(given.others().getFirst())) {
+      throw new UsageException(
+          "export writes a file. For an archive: rowan export FILE --backup-url URL");
+    }
     CommandFlags.rejectMore(EXPORT, given, 1);
-    return new Invocation.ExportJob(
-        Options.endpoint(Flags.some(STORE, given, env)),
-        FlagValue.path(EXPORT, given.others().getFirst()),
-        at(given));
+    Path file = FlagValue.path(EXPORT, given.others().getFirst());
+    Moment at = at(given);
+    // The variable ETCD_BACKUP_URL doesn't count: it is set wherever the server's are.
+    FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
+    if (url == null) {
+      ArchiveOptions.rejectAccess(given, "--backup-url");
+      return new Invocation.ExportJob(Options.endpoint(Flags.some(STORE, given, env)), file, at);
+    }
+    for (Flag flag : STORE) {
+      if (given.flags().containsKey(flag.key())) {
+        throw url.error(" and " + flag.dashed() + " cannot be used together: both name the source");
+      }
+    }
+    ArchiveConfig from = ArchiveOptions.archive(url, given, env);
+    return (Invocation.Job) progress -> ArchiveRestore.export(from, at, file, progress);
   }
 
   private static @Nullable Moment at(Arguments given) throws UsageException {

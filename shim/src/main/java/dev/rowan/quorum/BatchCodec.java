@@ -22,7 +22,7 @@ final class BatchCodec {
     dev.rowan.proto.rowanpb.Batch.Builder part = begin(batch);
     int bytes = 0;
     for (LogRow row : batch.rows()) {
-      Row encoded = encode(row);
+      Row encoded = RowCodec.encode(row);
       if (bytes > 0 && bytes + encoded.getSerializedSize() > bytesMax) {
         parts.add(part);
         part = begin(batch);
@@ -32,7 +32,7 @@ final class BatchCodec {
       bytes += encoded.getSerializedSize();
     }
     for (MetaRow row : batch.meta()) {
-      Meta encoded = encode(row);
+      Meta encoded = RowCodec.encode(row);
       if (bytes > 0 && bytes + encoded.getSerializedSize() > bytesMax) {
         parts.add(part);
         part = begin(batch);
@@ -67,32 +67,13 @@ final class BatchCodec {
         .setTimeMs(batch.timeMillis());
   }
 
-  private static Row encode(LogRow row) {
-    return Row.newBuilder()
-        .setId(row.id())
-        .setKey(row.key())
-        .setValue(row.value())
-        .setCreateRevision(row.createRevision())
-        .setVersion(row.version())
-        .setLease(row.leaseId())
-        .build();
-  }
-
-  private static Meta encode(MetaRow row) {
-    Meta.Builder meta = Meta.newBuilder().setBucket(row.bucket()).setId(row.id());
-    if (row.blob() != null) {
-      meta.setBlob(row.blob());
-    }
-    return meta.build();
-  }
-
   /** Reads a batch from all of its entries. */
   static Batch decode(List<dev.rowan.proto.rowanpb.Batch> parts) {
     List<LogRow> rows = new ArrayList<>();
     List<MetaRow> meta = new ArrayList<>();
     for (dev.rowan.proto.rowanpb.Batch part : parts) {
-      part.getRowsList().forEach(row -> rows.add(decode(row)));
-      part.getMetaList().forEach(row -> meta.add(decode(row)));
+      part.getRowsList().forEach(row -> rows.add(RowCodec.decode(row)));
+      part.getMetaList().forEach(row -> meta.add(RowCodec.decode(row)));
     }
     dev.rowan.proto.rowanpb.Batch any = parts.getFirst();
     return new Batch(
@@ -104,19 +85,5 @@ final class BatchCodec {
         rows,
         meta,
         any.getTimeMs());
-  }
-
-  private static LogRow decode(Row row) {
-    return new LogRow(
-        row.getId(),
-        row.getKey(),
-        row.getValue(),
-        row.getCreateRevision(),
-        row.getVersion(),
-        row.getLease());
-  }
-
-  private static MetaRow decode(Meta row) {
-    return new MetaRow(row.getBucket(), row.getId(), row.hasBlob() ? row.getBlob() : null);
   }
 }

@@ -2,6 +2,8 @@ package dev.rowan.server;
 
 import dev.rowan.api.http.StartPages;
 import dev.rowan.api.http.StartPages.Stage;
+import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.backup.continuous.EmptyStoreRestore;
 import dev.rowan.backup.transfer.NewerSource;
 import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
@@ -96,7 +98,7 @@ final class Opening {
         }
         outage.failed(e);
       }
-      pause();
+      pause("database");
     }
   }
 
@@ -110,6 +112,13 @@ final class Opening {
     }
     RevisionLog opened = openLog(endpoint);
     try {
+      BackupConfig backup = config.backup();
+      if (backup != null && config.isOn(Flag.RESTORE_IF_EMPTY) && opened.head().isFresh()) {
+        // A restore needs the log for itself.
+        opened.close();
+        restore(backup, endpoint);
+        opened = openLog(endpoint);
+      }
       checkNotSeeded(opened, endpoint);
       if (opened.head().isFresh() && !config.isOn(Flag.BEGIN_EMPTY)) {
         if (replacesKine && kine.kineRevision() > 0) {
@@ -130,6 +139,15 @@ final class Opening {
       throw e;
     }
     return read(opened);
+  }
+
+  /** Waits for a bucket that doesn't answer: an empty store would look like a deleted cluster. */
+  private void restore(BackupConfig backup, Endpoint endpoint) throws LogException, StartException {
+    pages.reached(Stage.RESTORING);
+    var restore = new EmptyStoreRestore(backup.archive(), stopAsked::isDone);
+    while (!restore.attempt(endpoint)) {
+      pause("archive");
+    }
   }
 
   /** Each member of a quorum would serve a store of its own. */
@@ -220,15 +238,15 @@ final class Opening {
     }
   }
 
-  private void pause() throws StartException {
+  private void pause(String awaited) throws StartException {
     try {
       stopAsked.get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
-      throw new StartException("asked to stop while waiting for the database");
+      throw new StartException("asked to stop while waiting for the " + awaited);
     } catch (TimeoutException e) {
-      log.trace("the database is tried again");
+      log.trace("the pause is over");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartException("interrupted while waiting for the database", e);
+      throw new StartException("interrupted while waiting for the " + awaited, e);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }

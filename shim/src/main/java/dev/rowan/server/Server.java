@@ -10,6 +10,9 @@ import dev.rowan.api.http.Site;
 import dev.rowan.api.http.StartPages;
 import dev.rowan.api.lock.ElectionService;
 import dev.rowan.api.lock.LockService;
+import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.backup.continuous.BackupStatus;
+import dev.rowan.backup.continuous.Backups;
 import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
@@ -132,7 +135,11 @@ public final class Server implements AutoCloseable {
     Store store =
         part(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
     store.start();
-    var made = new Services(store, cluster, config, host);
+    BackupConfig backup = config.backup();
+    // It closes after the port, so it uploads the last acknowledged write.
+    BackupStatus backups =
+        backup == null ? null : part(Backups.start(store, backup, host)).status();
+    var made = new Services(store, cluster, config, host, backups);
     services.addAll(made.all());
     addLockAndElection(config, made);
     Gateway gateway = gateway(config, tracers, threads);

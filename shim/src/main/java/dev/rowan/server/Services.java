@@ -15,6 +15,7 @@ import dev.rowan.api.rpc.MaintenanceService;
 import dev.rowan.api.rpc.Readers;
 import dev.rowan.api.rpc.RequestChecks;
 import dev.rowan.api.rpc.WatchService;
+import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.net.grpc.Limits;
@@ -35,6 +36,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The gRPC services and HTTP pages of a store. Immutable. */
 final class Services {
@@ -44,8 +46,15 @@ final class Services {
   private final Authenticator authenticator;
   private final Passwords passwords;
   private final AuthInterceptor interceptor;
+  private final @Nullable BackupStatus backups;
 
-  Services(Store store, Cluster cluster, ServerConfig config, Host host) {
+  Services(
+      Store store,
+      Cluster cluster,
+      ServerConfig config,
+      Host host,
+      @Nullable BackupStatus backups) {
+    this.backups = backups;
     this.store = store;
     this.config = config;
     this.cluster = cluster;
@@ -110,7 +119,7 @@ final class Services {
                 .bindService(),
             clusterService(readers).bindService(),
             new MaintenanceService(store, authenticator, snapshots).bindService(),
-            new HistoryService(store, authenticator).bindService())
+            new HistoryService(store, authenticator, backups).bindService())
         .map(this::guarded)
         .toList();
   }

@@ -26,7 +26,7 @@ record LocalStore(Store store, LocalChannel local) implements AutoCloseable {
     return new LocalStore(
         store,
         LocalChannel.open(
-            new Services(store, cluster, config, host).all(),
+            new Services(store, cluster, config, host, null).all(),
             config.limits().messageBytesMax(),
             CallTracers.none(),
             new ForwardedCredentials()));

@@ -24,6 +24,7 @@ public final class StartPages {
   public enum Stage {
     DATABASE("waiting for the database"),
     MEMBERS("waiting for the other members"),
+    RESTORING("restoring the store from its archive"),
     LOADING("loading the store");
 
     private final String text;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.api.access.Authenticator;
 import dev.rowan.api.access.Credentials;
 import dev.rowan.api.access.ReadPermit;
+import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
@@ -30,6 +31,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,8 +49,10 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private final Readers readers;
   private final HistoryStore history;
   private final Resources resources;
+  private final @Nullable BackupStatus backups;
 
-  public HistoryService(Store store, Authenticator authenticator) {
+  public HistoryService(Store store, Authenticator authenticator, @Nullable BackupStatus backups) {
+    this.backups = backups;
     this.identity = store.identity();
     this.authenticator = authenticator;
     this.index = store.index();
@@ -102,13 +106,18 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     whenCurrent(
         () -> {
           Predicate<ByteString> readable = authenticator.readablePrefixes(credentials);
-          readers.run(
-              timed ->
-                  timed.onNext(
-                      resources.list(request.getPrefix(), readable).setHeader(header()).build()),
-              reply);
+          readers.run(timed -> timed.onNext(overview(request.getPrefix(), readable)), reply);
         },
         reply);
+  }
+
+  private HistoryResourcesResponse overview(ByteString prefix, Predicate<ByteString> readable) {
+    HistoryResourcesResponse.Builder response =
+        resources.list(prefix, readable).setHeader(header());
+    if (backups != null) {
+      response.setBackup(backups.state());
+    }
+    return response.build();
   }
 
   private ResponseHeader header() {

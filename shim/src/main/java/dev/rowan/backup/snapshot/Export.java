@@ -1,10 +1,8 @@
 package dev.rowan.backup.snapshot;
 
 import dev.rowan.base.etcd.Identity;
-import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
@@ -23,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,33 +47,63 @@ public final class Export {
    */
   public static long write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
       throws CommandException {
+    Path folder = folderOfNew(file);
+    try (StoppedStore store =
+        at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from)) {
+      RevisionLog log = store.log();
+      HistoryImage image = at == null ? null : HistoryImage.of(log, at);
+      KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
+      Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
+      var content = new Content(log.head().clusterId(), log.size().bytesInUse(), view, scan);
+      return write(content, file, row -> progress.at(row.revision(), view.revision()));
+    } catch (LogException e) {
+      throw new CommandException(String.valueOf(e.getMessage()), e);
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(HistoryRejection.textOf(e), e);
+    }
+  }
+
+  /** Passes a store to a visitor, as {@link RevisionLog#scan} does. */
+  public interface Scan {
+    void run(RevisionLog.ScanVisitor visitor) throws IOException, LogException;
+  }
+
+  /**
+   * A store to export.
+   *
+   * @param bytes its approximate size
+   * @param view finds the rows that a compaction made unreadable; null to keep all rows
+   */
+  public record Content(long clusterId, long bytes, @Nullable KeyIndexView view, Scan scan) {}
+
+  /** Returns the folder of a file, which must not exist yet. */
+  public static Path folderOfNew(Path file) throws CommandException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder == null || Files.exists(file)) {
       throw alreadyThere(file, null);
     }
-    try (StoppedStore store =
-            at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from);
-        TempFile temp = TempFile.open(folder, 2 * store.log().size().bytesInUse())) {
-      RevisionLog log = store.log();
-      HistoryImage image = at == null ? null : HistoryImage.of(log, at);
-      KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
-      long cluster = log.head().clusterId();
+    return folder;
+  }
+
+  /**
+   * Exports any content, and returns the file's size.
+   *
+   * @param written receives each row
+   */
+  public static long write(Content content, Path file, Consumer<LogRow> written)
+      throws CommandException {
+    Path folder = folderOfNew(file);
+    try (TempFile temp = TempFile.open(folder, 2 * content.bytes())) {
+      long cluster = content.clusterId();
       Identity identity = Identity.of(cluster, Identity.memberId(cluster, "default"), TERM);
-      SnapshotFile snapshot = new SnapshotFile(temp, view, identity);
-      WithProgress visitor = new WithProgress(snapshot, view.revision(), progress);
-      if (image == null) {
-        log.scan(Long.MAX_VALUE, visitor);
-      } else {
-        image.scan(visitor);
-      }
+      SnapshotFile snapshot = new SnapshotFile(temp, content.view(), identity);
+      content.scan().run(new ObservedScan(snapshot, _ -> {}, written));
       snapshot.finish();
       return copyTo(temp.channel(), folder, file);
     } catch (FileAlreadyExistsException e) {
       throw alreadyThere(file, e);
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
-    } catch (StatusRuntimeException e) {
-      throw new CommandException(HistoryRejection.textOf(e), e);
     } catch (IOException e) {
       throw new CommandException("writing " + file + ": " + e, e);
     } catch (UncheckedIOException e) {
@@ -84,26 +113,6 @@ public final class Export {
 
   private static CommandException alreadyThere(Path file, @Nullable Exception why) {
     return new CommandException(file + " is there already: name a new file", why);
-  }
-
-  /** Reports the progress of a scan. */
-  private record WithProgress(RevisionLog.ScanVisitor visitor, long revision, Progress progress)
-      implements RevisionLog.ScanVisitor {
-    @Override
-    public boolean head(Head head) {
-      return visitor.head(head);
-    }
-
-    @Override
-    public void meta(MetaRow row) {
-      visitor.meta(row);
-    }
-
-    @Override
-    public void row(LogRow row) {
-      visitor.row(row);
-      progress.at(row.revision(), revision);
-    }
   }
 
   /** Copies the temporary file to the folder, checks the copy, and then gives it its name. */

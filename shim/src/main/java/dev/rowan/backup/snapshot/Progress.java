@@ -12,13 +12,18 @@ public interface Progress {
    */
   void at(long done, long all);
 
+  /** Reports one of several steps of equal length, from 0. */
+  default Progress step(int step, int steps) {
+    return (done, all) -> at(done + step * all, steps * all);
+  }
+
   /** Reports a step that is the first half of this transfer. */
   default Progress firstHalf() {
-    return (done, all) -> at(done, 2 * all);
+    return step(0, 2);
   }
 
   /** Reports a step that is the second half of this transfer. */
   default Progress secondHalf() {
-    return (done, all) -> at(done + all, 2 * all);
+    return step(1, 2);
   }
 }

@@ -46,29 +46,15 @@ public final class Restore {
   public static RestoreReport restore(RestoreSource from, SeededMember target, Progress progress)
       throws CommandException {
     Path file = from.path();
-    String name = target.file().toString();
     return restore(
         from,
         progress,
-        name,
+        target.file().toString(),
         bytes -> {
-          if (Files.exists(target.folder())) {
-            throw new CommandException(
-                target.folder()
-                    + " is of a member that has run or was restored: delete its data directory, or name"
-                    + " another."
-                    + " If the folder is another program's, name another data directory");
-          }
+          RestoreTarget.checkNew(target);
           Path content = Files.isDirectory(file) ? EtcdFolder.store(file, from.walDir()) : file;
-          return new RestoreTarget(
-              name, target.fill(token(content, bytes, from.bumpRevision())), null);
+          return RestoreTarget.open(target, Checksum.token(content, bytes) + from.bumpRevision());
         });
-  }
-
-  /** A number for the restored state. Members with another one reject to work together. */
-  private static long token(Path content, long bytes, long bumpRevision) throws IOException {
-    long token = Checksum.token(content, bytes) + bumpRevision;
-    return Math.max(1, token & Long.MAX_VALUE);
   }
 
   /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
@@ -184,17 +170,13 @@ public final class Restore {
   private static RestoreReport fill(RestoreTarget target, Source source)
       throws IOException, CommandException, LogException {
     long compactRevision = source.header.compactRevision();
-    RestoredHistory history = new RestoredHistory(compactRevision, target);
+    RestoredHistory history = new RestoredHistory(compactRevision, target::add);
     source.forEach(EtcdBuckets.KEY, history);
     for (SnapshotBucket kept : SnapshotBucket.values()) {
       source.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
     }
     source.lastCheck.run();
-    if (source.bumpRevision > RowId.REVISION_MAX - history.revision()) {
-      throw new CommandException(
-          "--bump-revision is too large: revisions go up to " + RowId.REVISION_MAX);
-    }
-    long revision = history.revision() + source.bumpRevision;
+    long revision = bumped(history.revision(), source.bumpRevision);
     Path etcd = source.etcd;
     if (etcd != null) {
       String place = etcd.toString();
@@ -205,6 +187,15 @@ public final class Restore {
     // The entries are smaller than the file, whose pages are never full.
     source.progress.at(source.bytes, source.bytes);
     return history.rowsLeftOut() ? report.withoutHash() : report;
+  }
+
+  /** Adds the value of --bump-revision to a revision. */
+  public static long bumped(long revision, long bump) throws CommandException {
+    if (bump > RowId.REVISION_MAX - revision) {
+      throw new CommandException(
+          "--bump-revision is too large: revisions go up to " + RowId.REVISION_MAX);
+    }
+    return revision + bump;
   }
 
   /** Tells the user why a store can't be filled. */

@@ -7,9 +7,11 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.quorum.SeededMember;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.maintenance.KvHash;
 import dev.rowan.store.maintenance.KvHasher;
+import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,26 @@ public final class RestoreTarget implements AutoCloseable {
    */
   public static RestoreTarget open(Endpoint endpoint) throws LogException {
     return open(endpoint, null);
+  }
+
+  /**
+   * Opens a member of a new quorum.
+   *
+   * @param state identifies the restored state. Members with another number refuse each other
+   */
+  public static RestoreTarget open(SeededMember member, long state) throws LogException {
+    Filling filling = member.fill(Math.max(1, state & Long.MAX_VALUE));
+    return new RestoreTarget(member.file().toString(), filling, null);
+  }
+
+  /** Rejects the directory of a member that exists already. */
+  public static void checkNew(SeededMember member) throws CommandException {
+    if (Files.exists(member.folder())) {
+      throw new CommandException(
+          member.folder()
+              + " is of a member that has run or was restored: delete its data directory, or name"
+              + " another. If the folder is another program's, name another data directory");
+    }
   }
 
   /** Opens a store as {@link #open} does; the report will have the hash of its keys. */

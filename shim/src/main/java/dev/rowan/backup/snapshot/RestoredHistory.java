@@ -16,12 +16,12 @@ import dev.rowan.proto.mvccpb.KeyValue;
  */
 final class RestoredHistory implements BoltReader.Visitor<LogException> {
   private final long compactRevision;
-  private final RestoreTarget target;
+  private final RowSink target;
   private long newestId = -1;
   private long newestRevision;
   private boolean rowsLeftOut;
 
-  RestoredHistory(long compactRevision, RestoreTarget target) {
+  RestoredHistory(long compactRevision, RowSink target) {
     this.compactRevision = compactRevision;
     this.target = target;
     this.newestRevision = Math.max(1, compactRevision);

@@ -15,6 +15,7 @@ import dev.rowan.store.index.KeyIndexView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a scanned log as a file of etcd's store, with the content that etcd would have after the
@@ -25,7 +26,7 @@ import java.nio.ByteBuffer;
  * only matter for a store without live keys: its HashKV includes all rows.
  */
 final class SnapshotFile implements RevisionLog.ScanVisitor {
-  private final KeyIndexView view;
+  private final @Nullable KeyIndexView view;
   private final Identity identity;
   private final TempFile temp;
   private final BoltWriter file;
@@ -37,8 +38,12 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
   /** The newest revision if it is compacted and no row of it was written; otherwise 0. */
   private long revisionWithoutRow;
 
-  /** Creates a file. The view must have been published before the scan begins. */
-  SnapshotFile(TempFile temp, KeyIndexView view, Identity identity) throws IOException {
+  /**
+   * Creates a file.
+   *
+   * @param view published before the scan begins; null to keep all rows
+   */
+  SnapshotFile(TempFile temp, @Nullable KeyIndexView view, Identity identity) throws IOException {
     this.view = view;
     this.identity = identity;
     this.temp = temp;
@@ -71,7 +76,7 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
     }
     meta.put(EtcdBuckets.STORAGE_VERSION, ByteString.copyFromUtf8(Version.ETCD_STORAGE));
     meta.put(EtcdBuckets.TERM, number(identity.term()));
-    prunedTo = Math.min(head.compactRevision(), view.revision());
+    prunedTo = view == null ? -1 : Math.min(head.compactRevision(), view.revision());
     revisionWithoutRow = head.compactRevision() == head.revision() ? head.revision() : 0;
   }
 
@@ -125,7 +130,7 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
 
   /** Whether the compaction made a row unreadable: only each key's newest put stays readable. */
   private boolean garbage(LogRow row) {
-    if (row.revision() > prunedTo) {
+    if (view == null || row.revision() > prunedTo) {
       return false;
     }
     KeyEntry entry = view.get(row.key().toByteArray());

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.store.Store;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +70,7 @@ public final class Snapshots {
 
   private void serve(SnapshotCall call) {
     try (TempFile temp = TempFile.open(folder, store.maintenance().size().bytesInUse())) {
-      write(temp);
+      write(store, temp, _ -> {});
       stream(call, temp.channel());
     } catch (InterruptedException e) {
       call.fail(EtcdError.STOPPED.exception());
@@ -90,10 +92,16 @@ public final class Snapshots {
     call.fail((later ? EtcdError.TIMED_OUT : EtcdError.INTERNAL).exception());
   }
 
-  private void write(TempFile temp) throws LogException, IOException {
+  /**
+   * Writes a running store to a file, without the checksum at its end.
+   *
+   * @param began receives the head of the snapshot, before its rows are read
+   */
+  public static void write(Store store, TempFile temp, Consumer<Head> began)
+      throws LogException, IOException {
     try (Pruner.Hold hold = store.pruner().hold("snapshot", HOLD_MAX)) {
       SnapshotFile snapshot = new SnapshotFile(temp, store.index().view(), store.identity());
-      store.log().scanUnpruned(snapshot);
+      store.log().scanUnpruned(new ObservedScan(snapshot, began, _ -> {}));
       if (!hold.isHeld()) {
         throw new LogException.Unavailable(
             "reading the store took more than an hour", new TimeoutException());
@@ -151,7 +159,7 @@ public final class Snapshots {
         .build();
   }
 
-  static MessageDigest sha256() {
+  public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {

@@ -1,6 +1,8 @@
 package dev.rowan.backup.snapshot;
 
+import com.google.common.io.ByteSource;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -24,6 +26,9 @@ public final class TempFile implements AutoCloseable {
    */
   private static final long UNSYNCED_BYTES = 1L << 20;
 
+  /** Bytes of a short-lived file that need not reach the disk: it is deleted first. */
+  private static final long SHORT_LIVED_BYTES = 256L << 20;
+
   /** Bytes to free at a time. */
   private static final long FREED_BYTES = 32L << 20;
 
@@ -31,6 +36,9 @@ public final class TempFile implements AutoCloseable {
   private final FileStore disk;
   private final Path folder;
   private long written;
+
+  /** Size up to which the file is not synced. */
+  private long syncedFrom;
 
   private TempFile(FileChannel channel, FileStore disk, Path folder) {
     this.channel = channel;
@@ -74,6 +82,18 @@ public final class TempFile implements AutoCloseable {
     }
   }
 
+  /** Opens a file that is usually closed within seconds. */
+  public static TempFile openShortLived(Path folder) throws IOException {
+    TempFile file = open(folder, 0);
+    file.syncedFrom = SHORT_LIVED_BYTES;
+    return file;
+  }
+
+  /** Rejects a folder whose disk has no space for this many bytes. */
+  public static void checkSpace(Path folder, long bytes) throws IOException {
+    check(Files.getFileStore(folder), folder, bytes);
+  }
+
   private static void check(FileStore disk, Path folder, long bytes) throws IOException {
     long free = disk.getUsableSpace();
     if (free - bytes < FREE_BYTES_MIN) {
@@ -98,6 +118,26 @@ public final class TempFile implements AutoCloseable {
     written(size);
   }
 
+  /** A stream that appends. Closing it leaves the file open. */
+  public OutputStream appending() {
+    return new OutputStream() {
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] bytes, int from, int length) throws IOException {
+        TempFile.this.write(ByteBuffer.wrap(bytes, from, length));
+      }
+    };
+  }
+
+  /** The bytes that the file has now. They can be read until the file is closed. */
+  public ByteSource content() throws IOException {
+    return new FileRegion(channel, 0, channel.size());
+  }
+
   /**
    * Counts bytes that were written to the channel, and syncs the file from time to time.
    *
@@ -108,7 +148,9 @@ public final class TempFile implements AutoCloseable {
     written += bytes;
     if (due) {
       check(disk, folder, 0);
-      channel.force(false);
+      if (written > syncedFrom) {
+        channel.force(false);
+      }
     }
   }
 
@@ -119,7 +161,7 @@ public final class TempFile implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (channel) {
-      for (long size = channel.size() - FREED_BYTES; size > 0; size -= FREED_BYTES) {
+      for (long size = channel.size() - FREED_BYTES; size > syncedFrom; size -= FREED_BYTES) {
         channel.truncate(size);
         channel.force(false);
       }

@@ -1,7 +1,11 @@
 package dev.rowan.server.config;
 
 import static dev.rowan.server.config.Flag.Group.*;
+import static dev.rowan.server.config.Flag.Group.BACKUP;
 import static dev.rowan.server.config.FlagType.*;
+import static dev.rowan.server.config.FlagType.ARCHIVE;
+import static dev.rowan.server.config.FlagType.DAYS;
+import static dev.rowan.server.config.FlagType.S3_URL;
 
 import java.util.List;
 import java.util.Locale;
@@ -222,6 +226,26 @@ public enum Flag {
       "/registry/events/,/registry/leases/,/registry/masterleases/",
       "Prefixes of keys whose history is not kept."),
 
+  BACKUP_URL(BACKUP, ARCHIVE, "", "Archive every change to s3://bucket/prefix or file:///folder."),
+  BACKUP_INTERVAL(
+      BACKUP,
+      DURATION,
+      "10s",
+      "Time between two uploads. A lost disk loses this much, and one upload."),
+  BACKUP_RETENTION(BACKUP, DAYS, "7d", "How far back the archive can be restored."),
+  RESTORE_IF_EMPTY(
+      BACKUP, BOOL, "false", "If the store is empty, restore it from the archive before serving."),
+  BACKUP_KEY_FILE(
+      BACKUP,
+      PATH,
+      "",
+      "Keys of the archive, one on each line. The first encrypts, and all decrypt."),
+  BACKUP_S3_ENDPOINT(BACKUP, S3_URL, "", "URL of an S3 server other than AWS."),
+  BACKUP_S3_CA_FILE(BACKUP, PATH, "", "CA certificates (PEM) that verify the S3 server."),
+  BACKUP_S3_PATH_STYLE(
+      BACKUP, BOOL, "false", "Put the bucket's name into the path of requests, not into the host."),
+  BACKUP_S3_KMS_KEY_ID(BACKUP, TEXT, "", "Let S3 encrypt the objects with this KMS key (SSE-KMS)."),
+
   AUTH_TOKEN(AUTH, TOKENS, "simple", "Token type: simple, or jwt with etcd's options."),
   AUTH_TOKEN_TTL(AUTH, SECONDS, "300", "Seconds until an unused simple token expires."),
   BCRYPT_COST(AUTH, COST, "10", "Cost of password hashing, from 4 to 31."),
@@ -323,6 +347,7 @@ public enum Flag {
     LEASES_AND_WATCHES("Leases and watches"),
     COMPACTION("Compaction"),
     HISTORY("History"),
+    BACKUP("Continuous backup"),
     AUTH("Users and tokens"),
     LOGGING("Logging"),
     TRACING("Traces"),

@@ -57,7 +57,8 @@ public record FlagValue(FlagType type, String text, String label) {
   /** A duration of at least 0. */
   Duration duration() throws UsageException {
     try {
-      Duration duration = GoDuration.parse(text);
+      Duration duration =
+          type == FlagType.DAYS ? GoDuration.parseWithDays(text) : GoDuration.parse(text);
       if (!duration.isNegative()) {
         return duration;
       }

@@ -23,7 +23,7 @@ public final class Flags {
   /** A second variable for --endpoint. */
   private static final String OWN_ENDPOINT = ROWAN + "ENDPOINT";
 
-  /** Flags that etcd doesn't have. Their variables may begin with ROWAN_ too. */
+  /** Flags that etcd doesn't have, besides the backup's. Their variables may begin with ROWAN_. */
   private static final Set<Flag> OWN =
       Set.of(
           Flag.ENDPOINT,
@@ -111,6 +111,26 @@ public final class Flags {
     return new Flags(given.isEmpty() ? environment(variables, notes) : given, notes, env);
   }
 
+  /** Reads some of the server's flags for a command. Each argument replaces its own variable. */
+  public static Flags each(Set<Flag> flags, Arguments arguments, Map<String, String> env)
+      throws UsageException {
+    Map<String, FlagValue> given = new HashMap<>();
+    Map<String, String> variables = new HashMap<>();
+    for (Flag flag : flags) {
+      FlagValue value = arguments.flags().get(flag.key());
+      if (value != null) {
+        given.put(flag.key(), value);
+      } else {
+        for (String variable : List.of(ETCD + flag.name(), ROWAN + flag.name())) {
+          variables.put(variable, env.getOrDefault(variable, ""));
+        }
+      }
+    }
+    List<Note> notes = new ArrayList<>();
+    given.putAll(environment(variables, notes));
+    return new Flags(given, notes, env);
+  }
+
   private static Map<String, FlagValue> environment(Map<String, String> env, List<Note> notes)
       throws UsageException {
     Map<String, FlagValue> given = new HashMap<>();
@@ -122,7 +142,7 @@ public final class Flags {
       }
       String name = variable.substring(variable.indexOf('_') + 1);
       Flag flag = FlagNames.setting(name.toLowerCase(Locale.ROOT).replace('_', '-'));
-      if (own && (flag == null || !OWN.contains(flag))) {
+      if (own && (flag == null || !(OWN.contains(flag) || flag.group == Flag.Group.BACKUP))) {
         continue; // a variable of the start script, or of a command
       }
       // Clients of etcd use ETCD_ENDPOINT for its address.

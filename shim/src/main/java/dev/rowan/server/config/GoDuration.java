@@ -21,7 +21,20 @@ public final class GoDuration {
           "m", 60_000_000_000L,
           "h", 3_600_000_000_000L);
 
+  private static final Pattern DAYS = Pattern.compile("([0-9]{1,5})d([0-9.].*)?");
+
   private GoDuration() {}
+
+  /** Parses a duration that may begin with days, which Go lacks: {@code 7d}, {@code 1d12h}. */
+  public static Duration parseWithDays(String text) {
+    Matcher days = DAYS.matcher(text);
+    if (!days.matches()) {
+      return parse(text);
+    }
+    Duration whole = Duration.ofDays(Long.parseLong(days.group(1)));
+    String rest = days.group(2);
+    return rest == null ? whole : whole.plus(parse(rest));
+  }
 
   /**
    * Parses a duration.

@@ -6,6 +6,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
+import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig.Addresses;
 import dev.rowan.server.config.ServerConfig.Http;
 import dev.rowan.server.config.ServerConfig.Timing;
@@ -72,6 +73,7 @@ public final class Options {
     Addresses addresses = addresses();
     Limits limits = limits();
     Timing timing = timing();
+    QuorumConfig quorum = QuorumOptions.read(flags, endpoint, addresses, limits, timing);
     return new ServerConfig(
         flags.switches(),
         flags.get(Flag.NAME).text(),
@@ -90,7 +92,8 @@ public final class Options {
             flags.get(Flag.METRICS).word().equals("extensive"),
             flags.get(Flag.WARNING_UNARY_REQUEST_DURATION).duration(),
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
-        QuorumOptions.read(flags, endpoint, addresses, limits, timing),
+        quorum,
+        BackupOptions.read(flags, endpoint, quorum != null),
         new ServerConfig.Kine(kine(endpoint), false));
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.server.config;
 
+import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param tracing null if it is off
  * @param http origins and hosts that may use HTTP
  * @param quorum null if this process isn't a member of a quorum
+ * @param backup null without a continuous backup
  * @param kine where a kine with the same endpoint has its data
  */
 public record ServerConfig(
@@ -49,6 +51,7 @@ public record ServerConfig(
     Http http,
     Monitoring monitoring,
     @Nullable QuorumConfig quorum,
+    @Nullable BackupConfig backup,
     Kine kine) {
   public ServerConfig {
     switches = Set.copyOf(switches);
@@ -72,6 +75,7 @@ public record ServerConfig(
         http,
         monitoring,
         quorum,
+        backup,
         new Kine(kine, true));
   }
 

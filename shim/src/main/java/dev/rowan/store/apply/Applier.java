@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -238,6 +239,11 @@ public final class Applier {
     ended.forEach(this::end);
     counts.add(metrics -> metrics.leasesExpired(ended.size()));
     return ended.size();
+  }
+
+  MetaRow putMeta(MetaRow row) {
+    pending.setMeta(row.bucket(), row.id(), row.blob());
+    return row;
   }
 
   Long beginTerm(long term) {

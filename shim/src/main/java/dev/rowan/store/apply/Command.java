@@ -2,6 +2,7 @@ package dev.rowan.store.apply;
 
 import com.google.protobuf.Message;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmResponse;
@@ -203,6 +204,14 @@ public sealed interface Command<R> {
 
     public ExpireLeases(int leasesMax, Duration overdue) {
       this(leasesMax, overdue, false);
+    }
+  }
+
+  /** Stores a meta row that no part of the store interprets, and returns it. */
+  record PutMeta(MetaRow row) implements Command<MetaRow> {
+    @Override
+    public MetaRow applyTo(Applier applier, Caller caller) {
+      return applier.putMeta(row);
     }
   }
 

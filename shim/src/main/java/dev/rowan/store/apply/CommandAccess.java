@@ -49,7 +49,8 @@ final class CommandAccess {
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
       case Command.Auth<?> _ -> {} // has rules of its own
-      case Command.ExpireLeases _, Command.BeginTerm _ -> state.requireRoot(caller);
+      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _ ->
+          state.requireRoot(caller);
     }
   }
 

@@ -44,6 +44,9 @@ public final class Pruner {
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
+  /** Longest time for which a hold delays pruning that is urgent. */
+  private static final Duration URGENT_MAX = Duration.ofSeconds(2);
+
   private final KeyIndex index;
   private final Sequencer sequencer;
   private final ScheduledExecutorService timer;
@@ -156,6 +159,8 @@ public final class Pruner {
     // Guarded by the pruner.
     private long revision;
     private @Nullable Future<?> timeout;
+    private @Nullable Runnable whenUrgent;
+    private boolean urgent;
 
     private Hold(String holder, long revision, Duration atMost) {
       this.holder = holder;
@@ -181,10 +186,46 @@ public final class Pruner {
       }
     }
 
+    /**
+     * Lets urgent pruning shorten this hold. Pruning is urgent while a client waits for it.
+     *
+     * @param moveOn asks the holder to advance within two seconds. Must not block
+     */
+    public void yieldTo(Runnable moveOn) {
+      synchronized (Pruner.this) {
+        whenUrgent = moveOn;
+        if (!waiting.isEmpty()) {
+          urge();
+        }
+      }
+    }
+
+    /** Gives a hold that {@linkplain #yieldTo yields} two seconds, if it delays a compaction. */
+    public void urge() {
+      synchronized (Pruner.this) {
+        if (whenUrgent != null
+            && !urgent
+            && isHeld()
+            && revision < index.view().compactRevision()) {
+          urgent = true;
+          endAfter(URGENT_MAX);
+          whenUrgent.run();
+        }
+      }
+    }
+
     private void renew() {
+      urgent = false;
+      endAfter(atMost);
+      if (!waiting.isEmpty()) {
+        urge();
+      }
+    }
+
+    private void endAfter(Duration time) {
       cancelTimeout();
       try {
-        timeout = timer.schedule(this::timeOut, atMost.toNanos(), TimeUnit.NANOSECONDS);
+        timeout = timer.schedule(this::timeOut, time.toNanos(), TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
         log.trace("the store is closed, so nothing is pruned");
       }
@@ -332,6 +373,7 @@ public final class Pruner {
     synchronized (this) {
       if (prunedTo < compactRevision) {
         waiting.add(new Waiting(compactRevision, done));
+        holds.forEach(Hold::urge);
         long scheduledTo = pruningTo;
         if (scheduledTo > begunTo) {
           schedule(() -> begin(scheduledTo), delay.of(true));

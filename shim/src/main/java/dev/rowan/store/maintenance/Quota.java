@@ -62,6 +62,11 @@ public final class Quota {
     return configuredBytes;
   }
 
+  /** Whether four fifths of the quota are in use. */
+  public boolean isNear() {
+    return !allows(Math.max(1, configuredBytes / 5));
+  }
+
   public boolean allows(PutRequest put) {
     return allows(WriteCost.of(put));
   }

@@ -79,7 +79,7 @@ class SnapshotFuzzTest extends FuzzContract {
       BoltReader reader = BoltReader.of(file, input.length);
       SnapshotHeader header = SnapshotHeader.read(reader);
       RestoreTarget target = new RestoreTarget("memory", new Checked(), null);
-      reader.forEach(EtcdBuckets.KEY, new RestoredHistory(header.compactRevision(), target));
+      reader.forEach(EtcdBuckets.KEY, new RestoredHistory(header.compactRevision(), target::add));
       for (SnapshotBucket kept : SnapshotBucket.values()) {
         reader.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
       }

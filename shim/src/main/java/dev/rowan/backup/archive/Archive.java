@@ -1,0 +1,297 @@
+package dev.rowan.backup.archive;
+
+import com.google.common.io.ByteSource;
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import dev.rowan.backup.bucket.Bucket;
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.Ready;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The objects of a backup in a bucket. It ignores objects with other names. Any thread; all methods
+ * block.
+ *
+ * <pre>
+ * claims/000042                                   who writes generation 42
+ * 000042-ID/snapshot                              etcd's format
+ * 000042-ID/ready                                 written after the snapshot, deleted first
+ * 000042-ID/00000001-1207-20261218T031000.000Z    segment 1, up to revision 1207 at this time
+ * </pre>
+ */
+public final class Archive implements AutoCloseable {
+  /** The version of the format that this Rowan writes, and the newest that it reads. */
+  public static final int VERSION = 1;
+
+  private static final String CLAIMS = "claims/";
+  private static final String READY = "ready";
+  private static final int JSON_BYTES_MAX = 1 << 16;
+  private static final int BUFFER_BYTES = 1 << 16;
+
+  private final Bucket bucket;
+  private final ArchiveKeys keys;
+  private final String url;
+
+  public Archive(Bucket bucket, ArchiveKeys keys, String url) {
+    this.bucket = bucket;
+    this.keys = keys;
+    this.url = url;
+  }
+
+  public Bucket bucket() {
+    return bucket;
+  }
+
+  public ArchiveKeys keys() {
+    return keys;
+  }
+
+  /** The numbers of all claims, in ascending order. */
+  public List<Long> claims() throws BucketException {
+    return bucket.list(CLAIMS).stream()
+        .filter(entry -> entry.name().matches("[0-9]{6,18}"))
+        .map(entry -> Long.valueOf(entry.name()))
+        .sorted()
+        .toList();
+  }
+
+  /** Reads a claim; null if it is missing or damaged. */
+  public @Nullable Claim claim(long number) throws BucketException {
+    Claim.Builder claim = Claim.newBuilder();
+    boolean whole =
+        parse(text(claimName(number)), claim)
+            && Generation.NAME.matcher(claim.getGeneration()).matches();
+    return whole ? claim.build() : null;
+  }
+
+  /** Claims the number of a generation. Returns false if another writer has it. */
+  public boolean put(Claim claim) throws IOException {
+    long number = Generation.number(claim.getGeneration());
+    bucket.putIfAbsent(claimName(number), json(claim));
+    return claim.equals(claim(number));
+  }
+
+  /** Makes a generation restorable, once its snapshot is stored. */
+  public void put(String generation, Ready ready) throws IOException {
+    bucket.put(generation + "/" + READY, json(ready));
+  }
+
+  public void deleteClaim(long number) throws BucketException {
+    bucket.delete(claimName(number));
+  }
+
+  private static String claimName(long number) {
+    return CLAIMS + String.format(Locale.ROOT, "%06d", number);
+  }
+
+  /** All generations, also unfinished ones, oldest first. */
+  public List<Generation> generations() throws IOException {
+    List<Generation> generations = new ArrayList<>();
+    for (Bucket.Entry entry : bucket.list("")) {
+      String name = entry.name().replaceFirst("/$", "");
+      if (entry.name().endsWith("/") && Generation.NAME.matcher(name).matches()) {
+        generations.add(generation(name));
+      }
+    }
+    generations.sort(
+        Comparator.comparingLong((Generation each) -> each.number())
+            .thenComparing(each -> each.name()));
+    return generations;
+  }
+
+  /** Reads the object {@code ready} of a generation. */
+  public Generation generation(String name) throws IOException {
+    String text = text(name + "/" + READY);
+    Ready.Builder ready = Ready.newBuilder();
+    boolean parsed = parse(text, ready);
+    if (ready.getVersion() > VERSION) {
+      throw new ArchiveException(
+          "generation %s in %s has format %d, written by a newer Rowan; this one knows formats up to %d"
+              .formatted(name, url, ready.getVersion(), VERSION));
+    }
+    boolean whole = parsed && ready.getVersion() > 0 && ready.hasHead();
+    return new Generation(name, text != null, whole ? ready.build() : null);
+  }
+
+  /**
+   * The points of a generation in their order, even if some between them are missing. Empty if its
+   * writer stopped during the snapshot.
+   */
+  public List<Point> points(Generation generation) throws BucketException {
+    List<Point> points = new ArrayList<>();
+    long snapshotBytes = 0;
+    for (Bucket.Entry entry : bucket.list(generation.name() + "/")) {
+      Point segment = Point.ofSegment(generation, entry);
+      if (segment != null) {
+        points.add(segment);
+      } else if (entry.name().equals(Point.SNAPSHOT)) {
+        snapshotBytes = entry.bytes();
+      }
+    }
+    Ready ready = generation.ready();
+    if (ready != null) {
+      long revision = ready.getHead().getRevision();
+      points.add(new Point(generation, 0, revision, generation.began(), snapshotBytes));
+    }
+    points.sort(Comparator.comparingInt(Point::number));
+    return points;
+  }
+
+  /**
+   * Finds the newest point, which may be damaged; null if no snapshot was ever finished.
+   *
+   * @param generations from {@link #generations}
+   */
+  public @Nullable Point newest(List<Generation> generations) throws BucketException {
+    Point newest = null;
+    for (Generation generation : generations.reversed()) {
+      // A writer adds to its old generation until the new one has taken over.
+      if (newest != null && generation.writer() != newest.generation().writer()) {
+        break;
+      }
+      List<Point> points = points(generation);
+      if (!points.isEmpty() && newest != null) {
+        return points.getLast().time().isAfter(newest.time()) ? points.getLast() : newest;
+      }
+      newest = points.isEmpty() ? newest : points.getLast();
+    }
+    return newest;
+  }
+
+  /** Deletes a generation. If that fails halfway, the rest is not taken for a backup. */
+  public void delete(Generation generation) throws BucketException {
+    bucket.delete(generation.name() + "/" + READY);
+    for (Point point : points(generation)) {
+      if (point.number() > 0) {
+        bucket.delete(point.name());
+      }
+    }
+    bucket.delete(generation.name() + "/" + Point.SNAPSHOT);
+  }
+
+  /**
+   * Compresses and encrypts an object.
+   *
+   * @param number as in {@link Point}
+   */
+  public OutputStream encode(String generation, int number, OutputStream out) throws IOException {
+    return new QuickGzip(keys.encrypt(place(generation, number), out));
+  }
+
+  /** The text that ties an object's encryption to its place. */
+  private static String place(String generation, int number) {
+    return generation + "/" + number;
+  }
+
+  /** Takes the content of an object. */
+  interface Reader<T> {
+    T read(InputStream content) throws IOException;
+  }
+
+  /** Downloads an object, and reads it as {@link #read(Point, InputStream, Reader)} does. */
+  <T> T read(Point point, Reader<T> reader) throws IOException {
+    return read(point, bucket.get(point.name()), reader);
+  }
+
+  /**
+   * Decrypts and decompresses an object, and verifies its checksum.
+   *
+   * @param stored its bytes, which are closed; null if it is missing
+   * @throws ArchiveException if it is missing or damaged
+   * @throws BucketException if the download broke off
+   */
+  <T> T read(Point point, @Nullable InputStream stored, Reader<T> reader) throws IOException {
+    if (stored == null) {
+      throw new ArchiveException(point.name() + " is missing");
+    }
+    var download = new WatchedStream(() -> stored, point.bytes());
+    String place = place(point.generation().name(), point.number());
+    String key = keyOf(point.generation());
+    var decoded =
+        new WatchedStream(
+            () -> new GZIPInputStream(keys.decrypt(key, place, download), BUFFER_BYTES), 0);
+    try (stored;
+        decoded) {
+      T result = reader.read(decoded);
+      ByteStreams.exhaust(decoded);
+      return result;
+    } catch (IOException e) {
+      if (download.failed()) {
+        throw new BucketException("downloading " + point.name() + " failed: " + e.getMessage(), e);
+      }
+      if (decoded.failed() || e instanceof InvalidProtocolBufferException) {
+        throw new ArchiveException(point.name() + " is damaged: " + e.getMessage(), e);
+      }
+      throw e;
+    }
+  }
+
+  private static String keyOf(Generation generation) {
+    return Objects.requireNonNull(generation.ready()).getKey();
+  }
+
+  /** Rejects a generation whose key is not in the key file. */
+  void checkKey(Generation generation) throws ArchiveException {
+    if (!keys.has(keyOf(generation))) {
+      throw new ArchiveException(
+          "generation %s is encrypted with the key %s: %s"
+              .formatted(
+                  generation.name(),
+                  keyOf(generation),
+                  keys.current().isEmpty()
+                      ? "name its file in --backup-key-file"
+                      : "add that key to the file of --backup-key-file"));
+    }
+  }
+
+  private @Nullable String text(String name) throws BucketException {
+    try (InputStream in = bucket.get(name)) {
+      return in == null ? null : new String(in.readNBytes(JSON_BYTES_MAX), StandardCharsets.UTF_8);
+    } catch (BucketException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new BucketException("downloading " + name + " failed: " + e.getMessage(), e);
+    }
+  }
+
+  private static boolean parse(@Nullable String json, Message.Builder message) {
+    if (json == null) {
+      return false;
+    }
+    try {
+      JsonFormat.parser().ignoringUnknownFields().merge(json, message);
+      return true;
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
+  }
+
+  private static ByteSource json(Message message) throws IOException {
+    String text = JsonFormat.printer().preservingProtoFieldNames().print(message) + "\n";
+    return ByteSource.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public void close() {
+    bucket.close();
+  }
+
+  /** The URL. */
+  @Override
+  public String toString() {
+    return url;
+  }
+}

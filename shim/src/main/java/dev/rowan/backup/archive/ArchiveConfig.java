@@ -1,0 +1,16 @@
+package dev.rowan.backup.archive;
+
+import dev.rowan.backup.bucket.BucketConfig;
+
+/** The location of an archive, and its keys. Its text is its URL. */
+public record ArchiveConfig(BucketConfig bucket, ArchiveKeys keys) {
+  /** Opens the archive without contacting its bucket. */
+  public Archive open() {
+    return new Archive(bucket.open(), keys, toString());
+  }
+
+  @Override
+  public String toString() {
+    return bucket.toString();
+  }
+}

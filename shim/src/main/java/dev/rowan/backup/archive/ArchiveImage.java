@@ -1,0 +1,270 @@
+package dev.rowan.backup.archive;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.ExtensionRegistryLite;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.RowSink;
+import dev.rowan.backup.snapshot.SnapshotBucket;
+import dev.rowan.backup.snapshot.SnapshotReader;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.proto.rowanpb.Ready;
+import dev.rowan.proto.rowanpb.Row;
+import dev.rowan.quorum.RowCodec;
+import dev.rowan.store.history.HistoryImage;
+import dev.rowan.store.lease.LeaseRows;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store as the archive has it at one moment. It is downloaded and verified whole, into temporary
+ * files, before anything is restored. Used by one thread.
+ *
+ * <p>A segment has only the last state of its meta rows. So a revision within a segment gets the
+ * users and leases from before the segment, and the leases that its new keys need.
+ */
+public final class ArchiveImage implements AutoCloseable {
+  private static final int BUFFER_BYTES = 1 << 16;
+
+  /** The part of the heap that {@link Superseded} may use. A drill shares it with the server. */
+  private static final int HEAP_SHARE = 16;
+
+  private final Chain chain;
+  private final Ready ready;
+  private final TempFile snapshot;
+
+  /** The rows of all segments. */
+  private final TempFile rows;
+
+  private final MetaRows meta = new MetaRows();
+  private Head head;
+
+  private ArchiveImage(Chain chain, Ready ready, TempFile snapshot, TempFile rows) {
+    this.chain = chain;
+    this.ready = ready;
+    this.snapshot = snapshot;
+    this.rows = rows;
+    this.head = Segments.decode(ready.getHead());
+  }
+
+  /**
+   * Downloads a chain.
+   *
+   * @throws ArchiveException if an object is missing or damaged. It names the last moment before
+   * @throws BucketException if the bucket doesn't answer
+   */
+  public static ArchiveImage download(Archive archive, Chain chain, Path folder, Progress progress)
+      throws IOException {
+    Ready ready = chain.generation().ready();
+    if (ready == null) {
+      throw Chain.damaged(archive, chain.generation(), null, Chain.notReady(chain.generation()));
+    }
+    archive.checkKey(chain.generation());
+    TempFile snapshot = TempFile.open(folder, ready.getBytes());
+    ArchiveImage image = null;
+    try {
+      image = new ArchiveImage(chain, ready, snapshot, TempFile.open(folder, 0));
+      image.download(archive, progress);
+      return image;
+    } catch (IOException | RuntimeException e) {
+      try (snapshot;
+          ArchiveImage _ = image) {
+        throw e;
+      }
+    }
+  }
+
+  private void download(Archive archive, Progress progress) throws IOException {
+    List<Point> points = chain.points().subList(0, chain.unbroken());
+    List<Point> segments = points.subList(1, points.size());
+    long all = points.stream().mapToLong(Point::bytes).sum();
+    long done = points.getFirst().bytes();
+    Point reached = null;
+    try (Downloads downloads = new Downloads(archive.bucket(), segments)) {
+      double share = (double) done / Math.max(1, ready.getBytes());
+      downloadSnapshot(archive, (bytes, _) -> progress.at((long) (bytes * share), all));
+      reached = points.getFirst();
+      CodedOutputStream out = CodedOutputStream.newInstance(rows.appending(), BUFFER_BYTES);
+      for (Point segment : segments) {
+        downloadSegment(archive, segment, downloads.next(), out);
+        reached = segment;
+        done += segment.bytes();
+        progress.at(done, all);
+      }
+      out.flush();
+      if (points.size() < chain.points().size()) {
+        throw new ArchiveException(chain.missing());
+      }
+    } catch (ArchiveException e) {
+      throw Chain.damaged(archive, chain.generation(), reached, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void downloadSnapshot(Archive archive, Progress progress) throws IOException {
+    Point point = chain.points().getFirst();
+    OutputStream reporting =
+        new FilterOutputStream(snapshot.appending()) {
+          @Override
+          public void write(byte[] bytes, int from, int length) throws IOException {
+            out.write(bytes, from, length);
+            progress.at(snapshot.channel().position(), ready.getBytes());
+          }
+        };
+    ArchivedSnapshot.download(archive, point, reporting);
+    SnapshotReader reader = reader();
+    if (Math.max(0, reader.compactRevision()) != Math.max(0, head.compactRevision())) {
+      throw new ArchiveException(Chain.notReady(chain.generation()));
+    }
+    reader.meta(meta::apply);
+  }
+
+  private SnapshotReader reader() throws IOException {
+    return new SnapshotReader(snapshot.channel(), ready.getBytes());
+  }
+
+  private void downloadSegment(
+      Archive archive, Point segment, @Nullable InputStream stored, CodedOutputStream out)
+      throws IOException {
+    boolean partly = segment.revision() > chain.revision();
+    Map<ByteString, Long> leases = new HashMap<>();
+    Segments.Rows kept =
+        row -> {
+          if (row.revision() <= chain.revision()) {
+            out.writeMessageNoTag(RowCodec.encode(row));
+            if (partly) {
+              leases.put(row.key(), row.leaseId());
+            }
+          }
+        };
+    Segments.Read read = archive.read(segment, stored, in -> Segments.read(in, segment, kept));
+    if (!read.before().equals(head)) {
+      throw new ArchiveException(segment.name() + " does not continue the object before it");
+    }
+    if (partly) {
+      addLeases(leases.values(), read.meta());
+      head =
+          new Head(head.position(), chain.revision(), head.compactRevision(), 0, head.clusterId());
+    } else {
+      read.meta().stream()
+          .filter(row -> SnapshotBucket.of(row.bucket()) != null)
+          .forEach(meta::apply);
+      head = read.after();
+    }
+  }
+
+  private void addLeases(Collection<Long> needed, List<MetaRow> changed) {
+    MetaRows later = new MetaRows();
+    changed.forEach(later::apply);
+    for (long lease : needed) {
+      ByteString id = LeaseRows.id(lease);
+      if (lease != 0 && meta.find(LeaseRows.BUCKET, id) == null) {
+        MetaRow granted = later.find(LeaseRows.BUCKET, id);
+        meta.apply(granted != null ? granted : HistoryImage.endedLease(lease));
+      }
+    }
+  }
+
+  public Chain chain() {
+    return chain;
+  }
+
+  /** The head of the store at this moment. */
+  public Head head() {
+    return head;
+  }
+
+  /** Leases, users, roles and alarms, in the order of a scan. */
+  public List<MetaRow> meta() {
+    return meta.all();
+  }
+
+  /** The approximate size of the store. */
+  public long bytes() throws IOException {
+    return ready.getBytes() + rows.channel().size();
+  }
+
+  /** A number that is equal wherever the same moment is downloaded. */
+  long state() {
+    return ready.getSha256().asReadOnlyByteBuffer().getLong()
+        + 31 * head.position()
+        + (head.revision() << 20);
+  }
+
+  /** Passes on the rows, without those that a compaction made unreadable. */
+  public void rows(RowSink sink, Progress progress) throws IOException, LogException {
+    var superseded =
+        new Superseded(head.compactRevision(), Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+    long compacted = ready.getHead().getCompactRevision();
+    if (head.compactRevision() > compacted) {
+      allRows(row -> {
+        if (row.revision() >= compacted) {
+          superseded.note(row);
+        }
+      });
+    }
+    long all = bytes();
+    long[] done = {0};
+    allRows(row -> {
+      if (!superseded.contains(row)) {
+        sink.add(row);
+      }
+      done[0] += row.key().size() + row.value().size();
+      progress.at(done[0], all);
+    });
+    progress.at(all, all);
+  }
+
+  private void allRows(RowSink sink) throws IOException, LogException {
+    if (reader().rows(sink) != ready.getHead().getRevision()) {
+      throw new ArchiveException(Chain.notReady(chain.generation()));
+    }
+    try (InputStream stream = rows.content().openStream()) {
+      CodedInputStream in = CodedInputStream.newInstance(stream, BUFFER_BYTES);
+      while (!in.isAtEnd()) {
+        in.resetSizeCounter();
+        Row row = in.readMessage(Row.parser(), ExtensionRegistryLite.getEmptyRegistry());
+        sink.add(RowCodec.decode(row));
+      }
+    }
+  }
+
+  /**
+   * Fills an empty store.
+   *
+   * @param bump as in {@link RestoreSource}
+   */
+  public RestoreReport fill(RestoreTarget target, long bump, Progress progress)
+      throws IOException, LogException, CommandException {
+    long revision = Restore.bumped(head.revision(), bump);
+    rows(target::add, progress);
+    for (MetaRow row : meta()) {
+      target.add(row);
+    }
+    return target.finish(revision, bump > 0 ? revision : head.compactRevision());
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (snapshot) {
+      rows.close();
+    }
+  }
+}

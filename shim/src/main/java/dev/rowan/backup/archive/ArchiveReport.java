@@ -1,0 +1,134 @@
+package dev.rowan.backup.archive;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.Ready;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** The commands {@code rowan backup list} and {@code rowan backup verify}. */
+public final class ArchiveReport {
+
+  private ArchiveReport() {}
+
+  /** Lists the times and revisions that can be restored. It downloads no data. */
+  public static String list(ArchiveConfig from) throws CommandException {
+    try (Archive archive = from.open()) {
+      StringBuilder text = new StringBuilder();
+      text.append(line("GENERATION", "FROM", "TO", "REVISIONS", "SIZE", "KEY"));
+      for (Generation generation : finished(archive)) {
+        text.append(describe(generation, archive.points(generation)));
+      }
+      return text.toString();
+    } catch (IOException e) {
+      throw ArchiveRestore.failure(e);
+    }
+  }
+
+  /** The generations that have had a whole snapshot. */
+  private static List<Generation> finished(Archive archive) throws IOException, CommandException {
+    List<Generation> finished = new ArrayList<>();
+    for (Generation generation : archive.generations()) {
+      if (generation.complete() || !archive.points(generation).isEmpty()) {
+        finished.add(generation);
+      }
+    }
+    if (finished.isEmpty()) {
+      throw ArchiveRestore.empty(archive);
+    }
+    return finished;
+  }
+
+  private static String describe(Generation generation, List<Point> points) {
+    Ready ready = generation.ready();
+    if (ready == null) {
+      return Chain.notReady(generation) + "\n";
+    }
+    Point first = points.getFirst();
+    if (first.bytes() == 0) {
+      return first.name() + " is missing\n";
+    }
+    Chain chain = new Chain(points, points.getLast().revision());
+    Point last = points.get(chain.unbroken() - 1);
+    double bytes = points.stream().mapToLong(Point::bytes).sum();
+    return line(
+            generation.name(),
+            first.timeText(),
+            last.timeText(),
+            first.revision() + "-" + last.revision(),
+            String.format(Locale.ROOT, "%.1f MiB", bytes / (1 << 20)),
+            ready.getKey().isEmpty() ? "none" : ready.getKey())
+        + (chain.unbroken() < points.size() ? chain.missing() + "\n" : "");
+  }
+
+  private static String line(
+      String generation, String from, String to, String revisions, String size, String key) {
+    return String.format(
+            Locale.ROOT,
+            "%-23s  %-24s  %-24s  %-21s  %10s  %s",
+            generation,
+            from,
+            to,
+            revisions,
+            size,
+            key)
+        + "\n";
+  }
+
+  /**
+   * Downloads every generation, and reads all its rows.
+   *
+   * @throws CommandException with the whole report, if a generation can't be restored to its end
+   */
+  public static String verify(ArchiveConfig from, Progress progress) throws CommandException {
+    try (Archive archive = from.open()) {
+      List<Generation> generations = finished(archive);
+      StringBuilder text = new StringBuilder();
+      int failed = 0;
+      for (int i = 0; i < generations.size(); i++) {
+        Generation generation = generations.get(i);
+        text.append(generation.name()).append(": ");
+        try {
+          text.append(verify(archive, generation, progress.step(i, generations.size())));
+        } catch (ArchiveException e) {
+          boolean expired =
+              generation.complete() && !archive.generation(generation.name()).complete();
+          text.append(expired ? "deleted meanwhile" : e.getMessage());
+          failed += expired ? 0 : 1;
+        }
+        text.append('\n');
+      }
+      if (failed > 0) {
+        throw new CommandException(
+            failed
+                + " of "
+                + generations.size()
+                + " generations cannot be restored to their end\n"
+                + text.toString().strip());
+      }
+      return text.toString();
+    } catch (IOException e) {
+      throw ArchiveRestore.failure(e);
+    } catch (LogException e) {
+      throw new IllegalStateException("no log is written", e);
+    }
+  }
+
+  private static String verify(Archive archive, Generation generation, Progress progress)
+      throws IOException, LogException {
+    if (generation.ready() == null) {
+      throw new ArchiveException(Chain.notReady(generation));
+    }
+    List<Point> points = archive.points(generation);
+    Chain chain = new Chain(points, points.getLast().revision());
+    try (var image =
+        ArchiveImage.download(archive, chain, Endpoint.TEMPORARY, progress.firstHalf())) {
+      image.rows(_ -> {}, progress.secondHalf());
+    }
+    return "ok from " + points.getFirst() + " to " + points.getLast();
+  }
+}

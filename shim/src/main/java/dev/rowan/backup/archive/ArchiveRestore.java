@@ -1,0 +1,149 @@
+package dev.rowan.backup.archive;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Export;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.SeededMember;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores an archive into an empty store, or writes it as a snapshot file. Rows go straight into
+ * the log. Through a server, leases would expire meanwhile and shift the revisions.
+ */
+public final class ArchiveRestore {
+  private ArchiveRestore() {}
+
+  /** A finished restore. */
+  public record Restored(Chain chain, RestoreReport report) {}
+
+  /**
+   * The store to fill.
+   *
+   * @param member null unless it is a member of a new quorum
+   */
+  public record Target(Endpoint endpoint, @Nullable SeededMember member) {}
+
+  /**
+   * Restores a moment, and describes the result.
+   *
+   * @param at null for the newest state
+   * @param bump as in {@link RestoreSource}
+   * @throws CommandException if anything fails. The target stays empty then, unless the message
+   *     says otherwise
+   */
+  public static String restore(
+      ArchiveConfig from, @Nullable Moment at, long bump, Target target, Progress progress)
+      throws CommandException {
+    try (Archive archive = from.open()) {
+      Restored restored = restore(archive, at, _ -> bump, target, progress);
+      if (restored == null) {
+        throw empty(archive);
+      }
+      return restored.report().text("restored the state of " + restored.chain());
+    } catch (LogException e) {
+      throw new CommandException(Restore.explain(e, target.endpoint().toString()), e);
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  /**
+   * Restores a moment.
+   *
+   * @return null if no snapshot was ever finished
+   */
+  public static @Nullable Restored restore(
+      Archive archive,
+      @Nullable Moment at,
+      ToLongFunction<Chain> bump,
+      Target target,
+      Progress progress)
+      throws IOException, LogException, CommandException {
+    SeededMember member = target.member();
+    if (member == null) {
+      RestoreTarget.checkEmpty(target.endpoint());
+    } else {
+      RestoreTarget.checkNew(member);
+    }
+    // In this order, the store cannot continue an archive that grows meanwhile.
+    List<MetaRow> notes = ArchiveNotes.restoredFrom(archive);
+    Chain chain = Chain.find(archive, at);
+    if (chain == null) {
+      return null;
+    }
+    long raised = bump.applyAsLong(chain);
+    Path folder = existing(target.endpoint().spoolFolder());
+    try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, progress.firstHalf());
+        RestoreTarget store =
+            member == null
+                ? RestoreTarget.open(target.endpoint())
+                : RestoreTarget.open(member, image.state() + raised)) {
+      for (MetaRow note : notes) {
+        store.add(note);
+      }
+      return new Restored(chain, image.fill(store, raised, progress.secondHalf()));
+    }
+  }
+
+  /** A new data directory is made only after the download. */
+  private static Path existing(Path folder) {
+    Path parent = folder.getParent();
+    return parent == null || Files.exists(folder) ? folder : existing(parent);
+  }
+
+  /** Writes a moment to a new snapshot file, and describes the result. */
+  public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
+      throws CommandException {
+    Path folder = Export.folderOfNew(file);
+    try (Archive archive = from.open()) {
+      Chain chain = Chain.find(archive, at);
+      if (chain == null) {
+        throw empty(archive);
+      }
+      try (var image = ArchiveImage.download(archive, chain, folder, progress.firstHalf())) {
+        Export.Scan scan =
+            visitor -> {
+              var _ = visitor.head(image.head());
+              image.meta().forEach(visitor::meta);
+              image.rows(visitor::row, progress.secondHalf());
+            };
+        var content = new Export.Content(image.head().clusterId(), image.bytes(), null, scan);
+        long bytes = Export.write(content, file, _ -> {});
+        return "exported the state of " + chain + " to " + file + ": " + bytes + " bytes\n";
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  static CommandException empty(Archive archive) {
+    return new CommandException(archive + " has no backup");
+  }
+
+  static CommandException failure(IOException e) {
+    return new CommandException(describe(e), e);
+  }
+
+  /** The message of a failure. Those of files need their type to be understood. */
+  public static String describe(Exception e) {
+    return e instanceof FileSystemException
+            || e instanceof RuntimeException
+            || e.getMessage() == null
+        ? e.toString()
+        : e.getMessage();
+  }
+}

@@ -1,0 +1,72 @@
+package dev.rowan.backup.archive;
+
+import dev.rowan.backup.bucket.Bucket;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Downloads objects in their order, and small ones ahead of their turn. A day has thousands of
+ * small segments, and each costs a round trip. Used by one thread.
+ */
+final class Downloads implements AutoCloseable {
+  /** The JDK keeps this many connections to a host open. */
+  private static final int AHEAD = 5;
+
+  /** Larger objects are streamed when their turn comes. */
+  private static final int SMALL_BYTES = 1 << 20;
+
+  private final Bucket bucket;
+  private final List<Point> points;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Deque<Future<Optional<InputStream>>> ahead = new ArrayDeque<>();
+  private int begun;
+  private int taken;
+
+  Downloads(Bucket bucket, List<Point> points) {
+    this.bucket = bucket;
+    this.points = points;
+  }
+
+  /** Opens the next object; null if it is missing. */
+  @Nullable InputStream next() throws IOException {
+    while (begun < points.size() && ahead.size() < AHEAD) {
+      Point point = points.get(begun++);
+      ahead.add(threads.submit(() -> small(point)));
+    }
+    Point point = points.get(taken++);
+    try {
+      Optional<InputStream> downloaded = ahead.remove().get();
+      return downloaded.isPresent() ? downloaded.get() : bucket.get(point.name());
+    } catch (ExecutionException e) {
+      // This attempt reports the failure if it lasts.
+      return bucket.get(point.name());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  private Optional<InputStream> small(Point point) throws IOException {
+    try (InputStream in = point.bytes() > SMALL_BYTES ? null : bucket.get(point.name())) {
+      return in == null
+          ? Optional.empty()
+          : Optional.of(new ByteArrayInputStream(in.readNBytes((int) point.bytes())));
+    }
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

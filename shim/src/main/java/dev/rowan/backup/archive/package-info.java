@@ -1,0 +1,5 @@
+/** The format of a backup archive, and how it is restored. */
+@NullMarked
+package dev.rowan.backup.archive;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,52 @@
+package dev.rowan.backup.bucket;
+
+import com.google.common.io.ByteSource;
+import java.io.InputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Named objects below one prefix. Slashes in names separate folders. Any thread; all methods block.
+ */
+public interface Bucket extends AutoCloseable {
+  /** Creates the place for the objects if that is Rowan's job. */
+  default void prepare() throws BucketException {}
+
+  /**
+   * Stores an object, or replaces it. On return it is durable. Nobody ever sees a part of it. After
+   * a failure it may exist, or appear later.
+   */
+  void put(String name, ByteSource content) throws BucketException;
+
+  /**
+   * Stores a small object unless it exists. Some servers replace it anyway, so read it to learn who
+   * was first.
+   */
+  void putIfAbsent(String name, ByteSource content) throws BucketException;
+
+  /** Opens an object; null if it doesn't exist. */
+  @Nullable InputStream get(String name) throws BucketException;
+
+  /**
+   * Lists the objects and folders directly in a folder, in any order.
+   *
+   * @param folder empty for the top, otherwise with a slash at its end
+   */
+  List<Entry> list(String folder) throws BucketException;
+
+  /**
+   * An object or a folder.
+   *
+   * @param name without its folder. A folder's name ends with a slash
+   */
+  record Entry(String name, long bytes) {}
+
+  /** Deletes an object if it exists. */
+  void delete(String name) throws BucketException;
+
+  /** Frees the space of uploads into a folder that a crash interrupted. */
+  void abortUploads(String folder) throws BucketException;
+
+  @Override
+  void close();
+}

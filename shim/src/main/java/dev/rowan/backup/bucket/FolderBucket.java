@@ -1,0 +1,226 @@
+package dev.rowan.backup.bucket;
+
+import com.google.common.io.ByteSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bucket in a folder. Only the owner can read its files. If the folder is missing, every call
+ * fails: its disk may not be mounted, and must not pass for an empty archive.
+ */
+final class FolderBucket implements Bucket {
+  private static final String UPLOAD = "rowan-upload-";
+  private static final String PART = ".part";
+
+  /** Bytes between two syncs. More at once would delay commits on the same disk. */
+  private static final long UNSYNCED_BYTES = 4L << 20;
+
+  private static final FileAttribute<?> PRIVATE =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
+  private final Path root;
+
+  FolderBucket(Path root) {
+    this.root = root;
+  }
+
+  @Override
+  public void prepare() throws BucketException {
+    try {
+      if (!Files.isDirectory(root)) {
+        Files.createDirectories(root, PRIVATE);
+      }
+    } catch (IOException e) {
+      throw new BucketException("cannot create the folder " + root + ": " + reason(e), e);
+    }
+  }
+
+  @Override
+  public void put(String name, ByteSource content) throws BucketException {
+    write(name, content, (part, file) -> Files.move(part, file, StandardCopyOption.ATOMIC_MOVE));
+  }
+
+  @Override
+  public void putIfAbsent(String name, ByteSource content) throws BucketException {
+    write(name, content, FolderBucket::link);
+  }
+
+  private static void link(Path part, Path file) throws IOException {
+    try {
+      Files.createLink(file, part);
+    } catch (FileAlreadyExistsException e) {
+      // Another writer was first.
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      // Some file systems have no hard links.
+      if (Files.notExists(file)) {
+        Files.move(part, file);
+      }
+    }
+  }
+
+  /** Gives a complete file its name. */
+  private interface Naming {
+    void name(Path part, Path file) throws IOException;
+  }
+
+  private void write(String name, ByteSource content, Naming naming) throws BucketException {
+    Path folder = folderOf(name);
+    try {
+      if (!folder.equals(root) && Files.notExists(folder)) {
+        createFolder(folder);
+      }
+      Path part = Files.createTempFile(folder, UPLOAD, PART);
+      try {
+        copy(content, part);
+        naming.name(part, root.resolve(name));
+      } finally {
+        Files.deleteIfExists(part);
+      }
+      sync(folder);
+    } catch (IOException e) {
+      throw failure("write", name, e);
+    }
+  }
+
+  private void createFolder(Path folder) throws IOException {
+    try {
+      Files.createDirectory(folder, PRIVATE);
+    } catch (FileAlreadyExistsException e) {
+      // Another writer was first.
+    }
+    sync(root);
+  }
+
+  private static void copy(ByteSource content, Path part) throws IOException {
+    try (FileChannel out = FileChannel.open(part, StandardOpenOption.WRITE)) {
+      for (long from = 0; from < content.size(); from += UNSYNCED_BYTES) {
+        content.slice(from, UNSYNCED_BYTES).copyTo(Channels.newOutputStream(out));
+        out.force(false);
+      }
+    }
+  }
+
+  private static void sync(Path folder) throws IOException {
+    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  private Path folderOf(String name) {
+    return root.resolve(name.substring(0, name.lastIndexOf('/') + 1));
+  }
+
+  @Override
+  public @Nullable InputStream get(String name) throws BucketException {
+    try {
+      return Files.newInputStream(root.resolve(name));
+    } catch (IOException e) {
+      if (isAbsent(e)) {
+        return null;
+      }
+      throw failure("read", name, e);
+    }
+  }
+
+  private boolean isAbsent(IOException e) {
+    return e instanceof NoSuchFileException && Files.isDirectory(root);
+  }
+
+  @Override
+  public List<Entry> list(String folder) throws BucketException {
+    List<Entry> entries = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(folder))) {
+      for (Path file : files) {
+        add(file, entries);
+      }
+    } catch (DirectoryIteratorException e) {
+      throw failure("list", folder, e.getCause());
+    } catch (IOException e) {
+      if (!isAbsent(e)) {
+        throw failure("list", folder, e);
+      }
+    }
+    return entries;
+  }
+
+  private static void add(Path file, List<Entry> entries) throws IOException {
+    try {
+      BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+      entries.add(new Entry(file.getFileName() + (found.isDirectory() ? "/" : ""), found.size()));
+    } catch (NoSuchFileException e) {
+      // It was renamed or deleted meanwhile.
+    }
+  }
+
+  @Override
+  public void delete(String name) throws BucketException {
+    try {
+      Files.deleteIfExists(root.resolve(name));
+      deleteIfEmpty(folderOf(name));
+    } catch (IOException e) {
+      throw failure("delete", name, e);
+    }
+  }
+
+  private void deleteIfEmpty(Path folder) throws IOException {
+    try {
+      if (!folder.equals(root)) {
+        Files.deleteIfExists(folder);
+      }
+    } catch (DirectoryNotEmptyException e) {
+      // It stays for its other files.
+    }
+  }
+
+  @Override
+  public void abortUploads(String folder) throws BucketException {
+    for (Entry entry : list(folder)) {
+      if (entry.name().startsWith(UPLOAD) && entry.name().endsWith(PART)) {
+        delete(folder + entry.name());
+      }
+    }
+    try {
+      deleteIfEmpty(root.resolve(folder));
+    } catch (IOException e) {
+      throw failure("delete", folder, e);
+    }
+  }
+
+  private BucketException failure(String action, String name, @Nullable IOException e) {
+    if (e instanceof NoSuchFileException && !Files.exists(root)) {
+      return new BucketException("there is no folder " + root + ": mount it, or create it", e);
+    }
+    return new BucketException("cannot " + action + " " + root.resolve(name) + ": " + reason(e), e);
+  }
+
+  private static String reason(@Nullable IOException e) {
+    return switch (e) {
+      case AccessDeniedException _ ->
+          "user " + System.getProperty("user.name") + " lacks the permission";
+      case FileSystemException failure when failure.getReason() != null -> failure.getReason();
+      case null, default -> String.valueOf(e);
+    };
+  }
+
+  @Override
+  public void close() {}
+}

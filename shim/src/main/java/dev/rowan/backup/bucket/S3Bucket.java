@@ -1,0 +1,365 @@
+package dev.rowan.backup.bucket;
+
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
+import com.google.common.io.ByteSource;
+import dev.rowan.pem.PemFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.HttpStatusCode;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.profiles.ProfileFileSupplier;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
+
+/** A bucket in S3, or in a server with its API. No other class loads the AWS SDK. */
+final class S3Bucket implements Bucket {
+  /** Larger objects are uploaded in parts of this size. */
+  private static final long PART_BYTES = 16L << 20;
+
+  /** S3's limit of parts in one object. */
+  private static final int PARTS_MAX = 10_000;
+
+  private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+
+  /** Ends an upload that the server stopped reading. One part then needs 0.5 Mbit/s. */
+  private static final Duration REQUEST_MAX = Duration.ofMinutes(5);
+
+  private static final int CONFLICT = 409;
+  private static final int PRECONDITION_FAILED = 412;
+  private static final int NOT_IMPLEMENTED = 501;
+
+  private static final Set<String> BAD_CREDENTIALS =
+      Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken");
+
+  // S3 compares an upload with this checksum. Buckets with Object Lock demand it.
+  @SuppressWarnings("deprecation")
+  private static final HashFunction MD5 = Hashing.md5();
+
+  private final BucketConfig.S3 config;
+  private final String bucket;
+  private final @Nullable ServerSideEncryption encryption;
+  private volatile @Nullable S3Client client;
+
+  S3Bucket(BucketConfig.S3 config) {
+    this.config = config;
+    this.bucket = config.bucket();
+    this.encryption = config.kmsKeyId() == null ? null : ServerSideEncryption.AWS_KMS;
+  }
+
+  /** Builds the client at the first call, because finding the region may block. */
+  private synchronized S3Client client() throws IOException {
+    S3Client built = client;
+    if (built == null) {
+      built =
+          S3Client.builder()
+              .region(region())
+              .crossRegionAccessEnabled(config.endpoint() == null)
+              .endpointOverride(config.endpoint())
+              .forcePathStyle(config.pathStyle())
+              .credentialsProvider(
+                  DefaultCredentialsProvider.builder()
+                      .profileFile(ProfileFileSupplier.defaultSupplier())
+                      .build())
+              .httpClientBuilder(http())
+              .overrideConfiguration(each -> each.apiCallAttemptTimeout(REQUEST_MAX))
+              // Other servers than AWS' reject the SDK's default checksums and chunks.
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(each -> each.chunkedEncodingEnabled(false))
+              .build();
+      client = built;
+    }
+    return built;
+  }
+
+  /** With an endpoint of its own, the region of the machine means nothing. */
+  private Region region() {
+    AwsRegionProviderChain sources =
+        config.endpoint() == null
+            ? new DefaultAwsRegionProviderChain()
+            : new AwsRegionProviderChain(
+                new SystemSettingsRegionProvider(), new AwsProfileRegionProvider());
+    try {
+      return sources.getRegion();
+    } catch (SdkClientException e) {
+      return Region.US_EAST_1;
+    }
+  }
+
+  private UrlConnectionHttpClient.Builder http() throws IOException {
+    UrlConnectionHttpClient.Builder http =
+        UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(SILENCE_MAX);
+    if (config.caFile() != null) {
+      try {
+        TrustManager[] trust = {PemFiles.issuers(config.caFile())};
+        http.tlsTrustManagersProvider(() -> trust);
+      } catch (GeneralSecurityException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+    return http;
+  }
+
+  private interface Call<T> {
+    T with(S3Client s3, String key) throws IOException;
+  }
+
+  /**
+   * Makes a call.
+   *
+   * @param permission the one that the call needs, by its name in a policy
+   */
+  private <T> T call(String permission, String name, Call<T> call) throws BucketException {
+    String key = config.prefix() + name;
+    String what = "s3:" + permission + " on s3://" + bucket + "/" + key;
+    try {
+      return call.with(client(), key);
+    } catch (S3Exception e) {
+      throw new BucketException(explain(e, what), e);
+    } catch (SdkException | IOException | UncheckedIOException e) {
+      throw new BucketException(explain(String.valueOf(e.getMessage()), what), e);
+    }
+  }
+
+  private String explain(S3Exception e, String what) {
+    AwsErrorDetails details = e.awsErrorDetails();
+    String code = details == null || details.errorCode() == null ? "" : details.errorCode();
+    String text = details == null || details.errorMessage() == null ? "" : details.errorMessage();
+    String answer = " (" + (e.statusCode() + " " + code + " " + text).strip() + ")";
+    if (BAD_CREDENTIALS.contains(code)) {
+      return "S3 rejects the credentials" + answer;
+    }
+    if (code.equals("NoSuchBucket")) {
+      return "there is no bucket " + bucket + ": create it" + answer;
+    }
+    return e.statusCode() == HttpStatusCode.FORBIDDEN
+        ? "the credentials lack the permission " + what + answer
+        : what + " failed" + answer;
+  }
+
+  private String explain(String error, String what) {
+    if (error.startsWith("Unable to load credentials")) {
+      return "there are no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or"
+          + " another source of AWS' default chain. "
+          + error.replaceFirst("(?s)^.*? : \\[", "[");
+    }
+    String advice = "";
+    if (error.contains("PKIX")) {
+      advice = ". Name the server's CA in --backup-s3-ca-file";
+    } else if (error.contains("UnknownHost") && !config.pathStyle()) {
+      advice = ". If the server has no host for each bucket, set --backup-s3-path-style";
+    }
+    return what + " failed: " + error + advice;
+  }
+
+  @Override
+  public void put(String name, ByteSource content) throws BucketException {
+    var _ =
+        call(
+            "PutObject",
+            name,
+            (s3, key) ->
+                content.size() > PART_BYTES
+                    ? putParts(s3, key, content)
+                    : s3.putObject(request(key, content).build(), body(content)));
+  }
+
+  @Override
+  public void putIfAbsent(String name, ByteSource content) throws BucketException {
+    var _ =
+        call(
+            "PutObject",
+            name,
+            (s3, key) -> {
+              try {
+                return s3.putObject(request(key, content).ifNoneMatch("*").build(), body(content));
+              } catch (S3Exception e) {
+                return switch (e.statusCode()) {
+                  case CONFLICT, PRECONDITION_FAILED -> e;
+                  case NOT_IMPLEMENTED ->
+                      s3.putObject(request(key, content).build(), body(content));
+                  default -> throw e;
+                };
+              }
+            });
+  }
+
+  private PutObjectRequest.Builder request(String key, ByteSource content) throws IOException {
+    return PutObjectRequest.builder()
+        .bucket(bucket)
+        .key(key)
+        .contentMD5(md5(content))
+        .serverSideEncryption(encryption)
+        .ssekmsKeyId(config.kmsKeyId());
+  }
+
+  private static String md5(ByteSource content) throws IOException {
+    return Base64.getEncoder().encodeToString(content.hash(MD5).asBytes());
+  }
+
+  private static RequestBody body(ByteSource content) throws IOException {
+    return RequestBody.fromContentProvider(
+        () -> {
+          try {
+            return content.openBufferedStream();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        content.size(),
+        "application/octet-stream");
+  }
+
+  private Object putParts(S3Client s3, String key, ByteSource content) throws IOException {
+    String upload =
+        s3.createMultipartUpload(each ->
+                each.bucket(bucket)
+                    .key(key)
+                    .serverSideEncryption(encryption)
+                    .ssekmsKeyId(config.kmsKeyId()))
+            .uploadId();
+    try {
+      long partBytes = Math.max(PART_BYTES, Math.ceilDiv(content.size(), PARTS_MAX));
+      List<CompletedPart> parts = new ArrayList<>();
+      for (long from = 0; from < content.size(); from += partBytes) {
+        ByteSource part = content.slice(from, partBytes);
+        int number = parts.size() + 1;
+        UploadPartRequest request =
+            UploadPartRequest.builder()
+                .bucket(bucket)
+                .key(key)
+                .uploadId(upload)
+                .partNumber(number)
+                .contentMD5(md5(part))
+                .build();
+        String tag = s3.uploadPart(request, body(part)).eTag();
+        parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
+      }
+      return s3.completeMultipartUpload(each ->
+          each.bucket(bucket).key(key).uploadId(upload).multipartUpload(all -> all.parts(parts)));
+    } catch (SdkException | IOException e) {
+      try {
+        abort(s3, key, upload);
+      } catch (SdkException notAborted) {
+        e.addSuppressed(notAborted);
+      }
+      throw e;
+    }
+  }
+
+  private void abort(S3Client s3, String key, String upload) {
+    s3.abortMultipartUpload(each -> each.bucket(bucket).key(key).uploadId(upload));
+  }
+
+  @Override
+  public @Nullable InputStream get(String name) throws BucketException {
+    return this.<Optional<InputStream>>call(
+            "GetObject",
+            name,
+            (s3, key) -> {
+              try {
+                return Optional.of(s3.getObject(each -> each.bucket(bucket).key(key)));
+              } catch (NoSuchKeyException e) {
+                return Optional.empty();
+              }
+            })
+        .orElse(null);
+  }
+
+  @Override
+  public List<Entry> list(String folder) throws BucketException {
+    return call(
+        "ListBucket",
+        folder,
+        (s3, prefix) -> {
+          List<Entry> entries = new ArrayList<>();
+          int skipped = prefix.length();
+          var request = ListObjectsV2Request.builder().bucket(bucket).prefix(prefix).delimiter("/");
+          for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request.build())) {
+            page.contents()
+                .forEach(
+                    each -> entries.add(new Entry(each.key().substring(skipped), each.size())));
+            page.commonPrefixes()
+                .forEach(each -> entries.add(new Entry(each.prefix().substring(skipped), 0)));
+          }
+          return entries;
+        });
+  }
+
+  /** Deletes one object at a time: servers differ in the checksum that they demand for several. */
+  @Override
+  public void delete(String name) throws BucketException {
+    var _ =
+        call(
+            "DeleteObject",
+            name,
+            (s3, key) -> s3.deleteObject(each -> each.bucket(bucket).key(key)));
+  }
+
+  @Override
+  public void abortUploads(String folder) throws BucketException {
+    List<MultipartUpload> uploads =
+        call(
+            "ListBucketMultipartUploads",
+            folder,
+            (s3, prefix) ->
+                s3
+                    .listMultipartUploads(
+                        ListMultipartUploadsRequest.builder().bucket(bucket).prefix(prefix).build())
+                    .uploads()
+                    .stream()
+                    .filter(upload -> upload.key().startsWith(prefix))
+                    .toList());
+    for (MultipartUpload upload : uploads) {
+      var _ =
+          call(
+              "AbortMultipartUpload",
+              folder,
+              (s3, _) -> {
+                abort(s3, upload.key(), upload.uploadId());
+                return upload;
+              });
+    }
+  }
+
+  @Override
+  public void close() {
+    S3Client built = client;
+    if (built != null) {
+      built.close();
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Where an archive is stored: S3, or a folder. */
+@NullMarked
+package dev.rowan.backup.bucket;
+
+import org.jspecify.annotations.NullMarked;

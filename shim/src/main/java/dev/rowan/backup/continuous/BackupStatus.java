@@ -1,0 +1,179 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.proto.rowanpb.BackupState;
+import dev.rowan.telemetry.metrics.Registrar;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the state of a continuous backup in the log, in metrics and to the console. Any thread.
+ */
+public final class BackupStatus {
+  private static final Logger log = LoggerFactory.getLogger(BackupStatus.class);
+
+  /** Time between two log lines about a task that keeps failing. */
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+  private final InstantSource clock;
+  private final BooleanSupplier leads;
+  private final Map<BackupTask, Long> failures = new EnumMap<>(BackupTask.class);
+  private final Map<BackupTask, Failure> failing = new EnumMap<>(BackupTask.class);
+
+  /** The archive has every write from before this time. */
+  private Instant archivedAt;
+
+  private Instant oldest = Instant.EPOCH;
+  private Instant goodDrill = Instant.EPOCH;
+  private long uploadedBytes;
+
+  private record Failure(String error, Instant logged) {}
+
+  BackupStatus(InstantSource clock, BooleanSupplier leads) {
+    this.clock = clock;
+    this.leads = leads;
+    this.archivedAt = clock.instant();
+  }
+
+  void failed(BackupTask task, Exception e) {
+    String error = ArchiveRestore.describe(e);
+    if (countFailure(task, error)) {
+      log.atError()
+          .addKeyValue("task", task)
+          .addKeyValue("error", error)
+          .setCause(e instanceof RuntimeException ? e : null)
+          .log("a task of the backup failed; it is tried again");
+    }
+  }
+
+  /** Returns whether a log line is due. */
+  private synchronized boolean countFailure(BackupTask task, String error) {
+    failures.merge(task, 1L, Long::sum);
+    Instant now = clock.instant();
+    Failure before = failing.get(task);
+    if (before == null || Duration.between(before.logged, now).abs().compareTo(LOG_INTERVAL) >= 0) {
+      failing.put(task, new Failure(error, now));
+      return true;
+    }
+    failing.put(task, new Failure(error, before.logged));
+    return false;
+  }
+
+  void succeeded(BackupTask task) {
+    if (forget(task)) {
+      log.atInfo().addKeyValue("task", task).log("a task of the backup works again");
+    }
+  }
+
+  private synchronized boolean forget(BackupTask task) {
+    return failing.remove(task) != null;
+  }
+
+  /** Another instance writes the archive, and reports on it. */
+  synchronized void follow() {
+    archivedAt = clock.instant();
+    failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS));
+  }
+
+  /** The error of a task's last attempt; null if it succeeded. */
+  synchronized @Nullable String error(BackupTask task) {
+    Failure failure = failing.get(task);
+    return failure == null ? null : failure.error;
+  }
+
+  synchronized void setArchivedAt(Instant time) {
+    archivedAt = time;
+  }
+
+  synchronized void setOldest(Instant time) {
+    oldest = time;
+  }
+
+  synchronized void setGoodDrill(Instant time) {
+    goodDrill = time;
+  }
+
+  synchronized void addUploaded(long bytes) {
+    uploadedBytes += bytes;
+  }
+
+  private synchronized long uploadedBytes() {
+    return uploadedBytes;
+  }
+
+  private synchronized long failures(BackupTask task) {
+    return failures.getOrDefault(task, 0L);
+  }
+
+  /** The state without error texts, which name the bucket. */
+  public synchronized BackupState state() {
+    BackupState.Builder state = BackupState.newBuilder();
+    failing.keySet().forEach(task -> state.addFailing(task.toString()));
+    if (leads.getAsBoolean()) {
+      state
+          .setWriter(true)
+          .setLagMs(Math.max(0, clock.millis() - archivedAt.toEpochMilli()))
+          .setOldestMs(oldest.toEpochMilli())
+          .setGoodDrillMs(goodDrill.toEpochMilli());
+    }
+    return state.build();
+  }
+
+  /** Exports the metrics. Called once. */
+  void register(Registrar register, BackupConfig config) {
+    register.gauge(
+        "1 if this instance writes the archive, else 0.",
+        () -> leads.getAsBoolean() ? 1 : 0,
+        "rowan_backup_writer");
+    register.gauge(
+        "Age of the oldest write that the archive may lack.",
+        () -> state().getLagMs() / 1000.0,
+        "rowan_backup_lag_seconds");
+    register.gauge(
+        "The oldest time that can be restored; 0 for none.",
+        () -> state().getOldestMs() / 1000.0,
+        "rowan_backup_oldest_restorable_timestamp_seconds");
+    register.gauge(
+        "Time of the last drill that passed; 0 for none.",
+        () -> state().getGoodDrillMs() / 1000.0,
+        "rowan_backup_last_good_drill_timestamp_seconds");
+    register.gauge(
+        "--backup-interval.",
+        () -> config.interval().toMillis() / 1000.0,
+        "rowan_backup_interval_seconds");
+    register.gauge(
+        "--backup-retention.",
+        () -> config.retention().toMillis() / 1000.0,
+        "rowan_backup_retention_seconds");
+    register.counter(
+        "Bytes of uploaded snapshots and segments.",
+        this::uploadedBytes,
+        "rowan_backup_uploaded_bytes_total");
+    List<BackupTask> tasks = List.of(BackupTask.values());
+    GaugeWithCallback.builder()
+        .name("rowan_backup_failing")
+        .help("1 if the last attempt of a task failed, else 0.")
+        .labelNames("task")
+        .callback(gauge ->
+            tasks.forEach(task -> gauge.call(error(task) == null ? 0 : 1, task.toString())))
+        .register(register.registry());
+    CounterWithCallback.builder()
+        .name("rowan_backup_failures_total")
+        .help("Failed attempts of a task.")
+        .labelNames("task")
+        .callback(counter ->
+            tasks.forEach(task -> counter.call((double) failures(task), task.toString())))
+        .register(register.registry());
+  }
+}

@@ -1,0 +1,142 @@
+package dev.rowan.backup.continuous;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Host;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The continuous backup of a store. Its two threads read the log like another instance would, so no
+ * commit ever waits for the bucket. One thread starts and closes it.
+ */
+public final class Backups implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Backups.class);
+
+  /** Longest time between two looks at the leadership and at the long tasks. */
+  private static final Duration UPKEEP_PERIOD = Duration.ofSeconds(1);
+
+  private static final Duration QUOTA_PERIOD = Duration.ofSeconds(5);
+
+  /** Time for the last upload at a stop. */
+  private static final Duration STOP_MAX = Duration.ofSeconds(10);
+
+  /** Time for the threads to end after an interrupt. */
+  private static final Duration INTERRUPT_MAX = Duration.ofSeconds(1);
+
+  private final Archive archive;
+  private final Archiver archiver;
+  private final Duration interval;
+  private final Semaphore segmentWanted = new Semaphore(0);
+  private final Semaphore upkeepWanted = new Semaphore(0);
+  private final Thread segments;
+  private final Thread upkeep;
+  private volatile boolean upkeepEnds;
+  private volatile boolean segmentsEnd;
+
+  private Backups(Store store, BackupConfig config, Host host) {
+    archive = config.archive().open();
+    archiver = new Archiver(store, archive, config, InstantSource.system(), segmentWanted::release);
+    interval = config.interval();
+    segments = thread(host, "rowan-backup", this::writeSegments);
+    upkeep = thread(host, "rowan-backup-upkeep", this::keepUp);
+  }
+
+  /** Starts the backup of a store that serves no client yet. Doesn't wait for the bucket. */
+  public static Backups start(Store store, BackupConfig config, Host host) {
+    if (config.archive().keys().current().isEmpty()) {
+      log.warn("Rowan does not encrypt the backup, which holds all values: set --backup-key-file");
+    }
+    Backups backups = new Backups(store, config, host);
+    backups.status().register(host.metrics().register(), config);
+    store.threads().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
+    backups.segments.start();
+    backups.upkeep.start();
+    return backups;
+  }
+
+  private interface Loop {
+    void run() throws InterruptedException;
+  }
+
+  private static Thread thread(Host host, String name, Loop loop) {
+    Thread thread =
+        host.named(
+            name,
+            () -> {
+              try {
+                loop.run();
+              } catch (InterruptedException e) {
+                log.trace("the server stops");
+              } catch (RuntimeException | Error e) {
+                host.failed().accept(e);
+              }
+            });
+    // A call of the bucket may ignore an interrupt.
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  public BackupStatus status() {
+    return archiver.status();
+  }
+
+  private void writeSegments() throws InterruptedException {
+    try {
+      while (!segmentsEnd) {
+        long began = System.nanoTime();
+        boolean written = archiver.archiveChanges();
+        Duration took = Duration.ofNanos(System.nanoTime() - began);
+        await(segmentWanted, written ? interval.minus(took) : archiver.retryPause());
+      }
+      var _ = archiver.archiveChanges();
+    } finally {
+      archiver.end();
+    }
+  }
+
+  private void keepUp() throws InterruptedException {
+    Duration period = interval.compareTo(UPKEEP_PERIOD) < 0 ? interval : UPKEEP_PERIOD;
+    do {
+      archiver.keepUp();
+      await(upkeepWanted, period);
+    } while (!upkeepEnds);
+  }
+
+  private static void await(Semaphore wanted, Duration atMost) throws InterruptedException {
+    var _ = wanted.tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    wanted.drainPermits();
+  }
+
+  /**
+   * Uploads the last changes, for at most ten seconds. Call it once clients can no longer write.
+   */
+  @Override
+  public void close() {
+    long end = System.nanoTime() + STOP_MAX.toNanos();
+    archiver.beginStop();
+    upkeepEnds = true;
+    upkeepWanted.release();
+    if (!archiver.isWriting()) {
+      // The first snapshot may be nearly done.
+      Uninterruptibles.joinUninterruptibly(upkeep, STOP_MAX.dividedBy(2));
+    }
+    segmentsEnd = true;
+    segmentWanted.release();
+    Uninterruptibles.joinUninterruptibly(segments, Duration.ofNanos(end - System.nanoTime()));
+    if (segments.isAlive()) {
+      log.warn("stopped without waiting for the backup, which lacks the last changes");
+    }
+    for (Thread thread : List.of(segments, upkeep)) {
+      thread.interrupt();
+      Uninterruptibles.joinUninterruptibly(thread, INTERRUPT_MAX);
+    }
+    archive.close();
+  }
+}

@@ -1,0 +1,224 @@
+package dev.rowan.backup.continuous;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveException;
+import dev.rowan.backup.archive.ArchiveImage;
+import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.Segments;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotBucket;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.Store;
+import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.maintenance.RowChecksum;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores the archive into a scratch file, and compares the file with the live store at the same
+ * head. The comparison uses the live store's index, so it needs no second one. Used by one thread.
+ */
+final class Drill {
+  /** The scratch file and its write-ahead log, as a multiple of the store's size. */
+  private static final int SPACE_FACTOR = 3;
+
+  private static final Duration HOLD_MAX = Duration.ofHours(1);
+
+  private final Store store;
+  private final Archive archive;
+  private final Point point;
+  private final Head head;
+  private final KeyIndexView view;
+  private final Digest live;
+  private final MetaRows liveMeta;
+
+  /** The meta rows that changed after the head. The live store no longer has their old state. */
+  private final List<MetaRow> changed = new ArrayList<>();
+
+  private Drill(Store store, Archive archive, GenerationWriter.Archived end, KeyIndexView view)
+      throws LogException {
+    this.store = store;
+    this.archive = archive;
+    this.point = end.point();
+    this.head = end.head();
+    this.view = view;
+    this.live = new Digest();
+    this.liveMeta = MetaRows.read(store.log());
+  }
+
+  /**
+   * Reads the live store as it was at the end of a generation.
+   *
+   * @return null if the store was compacted past that end. Try again after the next segment
+   */
+  static @Nullable Drill prepare(Store store, Archive archive, GenerationWriter.Archived end)
+      throws IOException, LogException {
+    Calls.awaitCurrent(store);
+    try (Pruner.Hold hold = store.pruner().hold("drill", HOLD_MAX)) {
+      KeyIndexView view = store.index().view();
+      if (view.compactRevision() > end.head().revision()) {
+        return null;
+      }
+      Drill drill = new Drill(store, archive, end, view);
+      drill.readChanges();
+      store.log().scanUnpruned(drill.live);
+      // Other instances prune a shared log without regard to the hold.
+      boolean whole = !store.log().shared() || drill.live.compactRevision == view.compactRevision();
+      return whole && hold.isHeld() ? drill : null;
+    } catch (LogException.Pruned e) {
+      return null;
+    }
+  }
+
+  private void readChanges() throws LogException {
+    RevisionLog.Changes page = store.log().changesSince(head, Segments.PAGE_ROWS);
+    while (page.more()) {
+      page = store.log().changesSince(page.head(), Segments.PAGE_ROWS);
+    }
+    changed.addAll(page.meta());
+  }
+
+  /**
+   * Restores and compares.
+   *
+   * @param folder gets the scratch file
+   * @throws ArchiveException if the archive is damaged, or differs from the store
+   */
+  void run(Path folder, Progress progress) throws IOException, LogException, CommandException {
+    // The name is the same at each start, so that the files of a killed drill are found.
+    Path scratch = folder.resolve("rowan-drill-" + Long.toHexString(store.identity().memberId()));
+    delete(scratch);
+    Files.createDirectory(
+        scratch,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    try {
+      Endpoint file = new Endpoint.Sqlite(scratch.resolve(Endpoint.DEFAULT_FILE));
+      restore(file, progress);
+      try (RevisionLog restored = file.openExisting()) {
+        compare(restored);
+      }
+    } finally {
+      delete(scratch);
+    }
+  }
+
+  private void restore(Endpoint file, Progress progress)
+      throws IOException, LogException, CommandException {
+    Generation stored = archive.generation(point.generation().name());
+    List<Point> points =
+        archive.points(stored).stream().filter(each -> each.number() <= point.number()).toList();
+    if (points.isEmpty() || points.getLast().number() != point.number()) {
+      throw new ArchiveException(point.name() + " is missing");
+    }
+    Chain chain = new Chain(points, head.revision());
+    try (ArchiveImage image = ArchiveImage.download(archive, chain, file.spoolFolder(), progress)) {
+      TempFile.checkSpace(file.spoolFolder(), SPACE_FACTOR * image.bytes());
+      try (RestoreTarget target = RestoreTarget.open(file)) {
+        var _ = image.fill(target, 0, progress);
+      }
+    }
+  }
+
+  private void compare(RevisionLog restored) throws LogException, ArchiveException {
+    Head found = restored.head();
+    require(
+        found.revision() == head.revision() && found.compactRevision() == head.compactRevision(),
+        "its revisions");
+    Digest digest = new Digest();
+    restored.scan(Long.MAX_VALUE, digest);
+    require(
+        digest.rows == live.rows && digest.checksum.value() == live.checksum.value(), "its keys");
+    require(digest.surplus.isEmpty(), "keys that were deleted or changed");
+    require(
+        unchanged(MetaRows.read(restored)).equals(unchanged(liveMeta)),
+        "its leases, users, roles or alarms");
+  }
+
+  private List<MetaRow> unchanged(MetaRows meta) {
+    changed.forEach(row -> meta.apply(new MetaRow(row.bucket(), row.id(), null)));
+    return meta.all().stream().filter(row -> SnapshotBucket.of(row.bucket()) != null).toList();
+  }
+
+  private void require(boolean same, String what) throws ArchiveException {
+    if (!same) {
+      throw new ArchiveException(
+          "the restore of generation %s differs from the store at revision %d, in %s"
+              .formatted(point.generation().name(), head.revision(), what));
+    }
+  }
+
+  private static void delete(Path scratch) throws IOException {
+    if (Files.isDirectory(scratch, LinkOption.NOFOLLOW_LINKS)) {
+      try (DirectoryStream<Path> files =
+          Files.newDirectoryStream(scratch, Endpoint.DEFAULT_FILE + "*")) {
+        for (Path file : files) {
+          Files.delete(file);
+        }
+      }
+      Files.delete(scratch);
+    }
+  }
+
+  /** Sums up the rows that clients of the live store can read, up to the head. */
+  private final class Digest implements RevisionLog.ScanVisitor {
+    private final RowChecksum checksum = new RowChecksum();
+    private long rows;
+    private long compactRevision;
+
+    /** Keys whose newest row before the compaction is a put that the live store doesn't show. */
+    private final Set<ByteString> surplus = new HashSet<>();
+
+    @Override
+    public boolean head(Head scanned) {
+      compactRevision = scanned.compactRevision();
+      return true;
+    }
+
+    @Override
+    public void row(LogRow row) {
+      if (row.revision() > head.revision()) {
+        return;
+      }
+      boolean compacted = row.revision() <= view.compactRevision();
+      boolean readable = !compacted || isVisibleAtCompaction(row);
+      if (readable) {
+        checksum.add(row);
+        rows++;
+      }
+      if (compacted && (readable || row.deleted())) {
+        surplus.remove(row.key());
+      } else if (compacted) {
+        surplus.add(row.key());
+      }
+    }
+
+    private boolean isVisibleAtCompaction(LogRow row) {
+      KeyEntry entry = view.get(row.key().toByteArray());
+      return entry != null && entry.idAt(view.compactRevision()) == row.id();
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The restore of {@code --restore-if-empty}, before a server starts. Used by one thread. */
+public final class EmptyStoreRestore {
+  private static final Logger log = LoggerFactory.getLogger(EmptyStoreRestore.class);
+
+  /** Time between two log lines about the progress, or about a bucket that doesn't answer. */
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
+
+  private static final long BUMP_MIN = 1_000_000;
+
+  /** Revisions per millisecond that no store reaches, and that none sustains. */
+  private static final long PEAK_RATE = 100;
+
+  private static final long STEADY_RATE = 5;
+  private static final Duration PEAK_MAX = Duration.ofHours(1);
+
+  private final ArchiveConfig from;
+  private final BooleanSupplier stopAsked;
+  private long loggedNanos = System.nanoTime() - LOG_INTERVAL.toNanos();
+
+  public EmptyStoreRestore(ArchiveConfig from, BooleanSupplier stopAsked) {
+    this.from = from;
+    this.stopAsked = stopAsked;
+  }
+
+  /**
+   * The number of revisions to skip. Clients may have seen every revision that the lost store could
+   * reach after its last upload. A fixed billion would use up the revisions in 2,200 restores.
+   */
+  static long bump(Duration age) {
+    long millis = Math.max(0, age.toMillis());
+    return BUMP_MIN + Math.min(millis, PEAK_MAX.toMillis()) * PEAK_RATE + millis * STEADY_RATE;
+  }
+
+  /**
+   * Restores the newest state into an empty store, if the archive has one.
+   *
+   * @return false if the bucket doesn't answer. The store must not begin empty then
+   * @throws StartException if the archive is damaged, or the server is to stop
+   */
+  public boolean attempt(Endpoint store) throws StartException, LogException {
+    try (Archive archive = from.open()) {
+      ArchiveRestore.Restored restored =
+          ArchiveRestore.restore(
+              archive, null, this::begin, new ArchiveRestore.Target(store, null), this::progress);
+      if (restored == null) {
+        log.atWarn()
+            .addKeyValue("archive", from)
+            .log("the archive has no backup; a new store begins");
+      } else {
+        log.atInfo()
+            .addKeyValue("state", restored.chain())
+            .addKeyValue("revision", restored.report().head().revision())
+            .log("restored the store from its archive");
+      }
+      return true;
+    } catch (BucketException e) {
+      if (isLogDue()) {
+        log.atError()
+            .addKeyValue("error", e.getMessage())
+            .log("the store is empty and its archive cannot be read; the start waits");
+      }
+      return false;
+    } catch (LogException.Conflict e) {
+      log.info("another instance has filled the store");
+      return true;
+    } catch (CancellationException e) {
+      throw new StartException("asked to stop during the restore", e);
+    } catch (CommandException e) {
+      throw new StartException("--restore-if-empty: " + e.getMessage(), e);
+    } catch (IOException e) {
+      String advice =
+          String.valueOf(e.getMessage()).contains("--at")
+              ? ". Run rowan restore %s with that flag, with --bump-revision 1000000000"
+                      .formatted(from)
+                  + " --mark-compacted, and with this server's --data-dir or --endpoint"
+              : "";
+      throw new StartException("--restore-if-empty: " + ArchiveRestore.describe(e) + advice, e);
+    }
+  }
+
+  private long begin(Chain chain) {
+    log.atInfo()
+        .addKeyValue("archive", from)
+        .addKeyValue("state", chain)
+        .log("the store is empty; restoring it from its archive");
+    loggedNanos = System.nanoTime();
+    return bump(Duration.between(chain.last().time(), Instant.now()));
+  }
+
+  private void progress(long done, long all) {
+    if (stopAsked.getAsBoolean()) {
+      throw new CancellationException();
+    }
+    if (isLogDue()) {
+      log.atInfo().addKeyValue("percent", 100 * done / Math.max(1, all)).log("restoring the store");
+    }
+  }
+
+  private boolean isLogDue() {
+    long now = System.nanoTime();
+    boolean due = now - loggedNanos >= LOG_INTERVAL.toNanos();
+    loggedNanos = due ? now : loggedNanos;
+    return due;
+  }
+}

@@ -1,0 +1,197 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.Segments;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.Ready;
+import dev.rowan.store.Store;
+import dev.rowan.store.compaction.Pruner;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds segments to one generation. One thread at a time writes; any thread may call the rest.
+ *
+ * <p>A segment stays in its temporary file until it is uploaded, and is never made twice. So an
+ * upload that seemed to fail and arrives late has the same bytes as its repetition. During an
+ * outage the later changes wait in the log, where a hold keeps them.
+ */
+final class GenerationWriter {
+  /** Longest time after an interval for which pruning waits for the archive. */
+  private static final Duration HOLD_MAX = Duration.ofHours(1);
+
+  /** A restore downloads every segment, so their age, number and size have limits. */
+  private static final Duration AGE_MAX = Duration.ofDays(1);
+
+  private static final int SEGMENTS_MAX = 10_000;
+
+  /** Segments may weigh as much as the snapshot, and at least this. */
+  private static final long BYTES_MIN = 256L << 20;
+
+  private final Shared shared;
+  private final Generation generation;
+  private final long bytesMax;
+
+  private volatile Archived archived;
+  private volatile Pruner.Hold hold;
+  private volatile boolean ended;
+  private @Nullable Spooled spooled;
+
+  /**
+   * What all generations of a process share.
+   *
+   * @param writeSoon asks for a segment before the interval is over
+   */
+  record Shared(
+      Store store,
+      Archive archive,
+      BackupConfig config,
+      InstantSource clock,
+      BackupStatus status,
+      Runnable writeSoon) {
+    Duration holdMax() {
+      return HOLD_MAX.plus(config.interval());
+    }
+  }
+
+  /**
+   * The end of a generation.
+   *
+   * @param bytes of all segments before compression
+   */
+  record Archived(Point point, Head head, long bytes) {}
+
+  /**
+   * A segment that waits for its upload.
+   *
+   * @param began it has every write from before this time
+   */
+  private record Spooled(TempFile file, Archived end, Instant began) {}
+
+  /**
+   * Continues a generation after its snapshot.
+   *
+   * @param hold keeps the changes after the snapshot; this writer closes it
+   */
+  GenerationWriter(Shared shared, Generation generation, Pruner.Hold hold) {
+    Ready ready = Objects.requireNonNull(generation.ready());
+    Head head = Segments.decode(ready.getHead());
+    this.shared = shared;
+    this.generation = generation;
+    this.bytesMax = Math.max(BYTES_MIN, ready.getBytes());
+    this.archived =
+        new Archived(new Point(generation, 0, head.revision(), generation.began(), 0), head, 0);
+    this.hold = hold;
+  }
+
+  Generation generation() {
+    return generation;
+  }
+
+  Archived archived() {
+    return archived;
+  }
+
+  /** Uploads everything that was committed before the call. */
+  void write() throws IOException, LogException {
+    upload();
+    spool();
+    upload();
+  }
+
+  private void spool() throws IOException, LogException {
+    RevisionLog log = shared.store.log();
+    Archived before = archived;
+    Instant began = shared.clock.instant();
+    RevisionLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
+    if (first.head().equals(before.head)) {
+      shared.status.setArchivedAt(began);
+      holdAt(before.head);
+      return;
+    }
+    int number = before.point.number() + 1;
+    TempFile file = TempFile.openShortLived(shared.config.folder());
+    try {
+      OutputStream out = shared.archive.encode(generation.name(), number, file.appending());
+      Segments.Written written = Segments.write(log, before.head, first, out);
+      Head head = written.head();
+      Point point = new Point(generation, number, head.revision(), timeAfter(before.point), 0);
+      spooled = new Spooled(file, new Archived(point, head, before.bytes + written.bytes()), began);
+      holdAt(head);
+    } catch (IOException | LogException | RuntimeException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  /** Times in a generation ascend, even if the clock goes back. */
+  private Instant timeAfter(Point before) {
+    return Instant.ofEpochMilli(Math.max(shared.clock.millis(), before.time().toEpochMilli() + 1));
+  }
+
+  private synchronized void holdAt(Head head) {
+    if (ended) {
+      return;
+    }
+    if (hold.isHeld()) {
+      hold.advance(head.revision());
+    } else {
+      hold = shared.store.holdPruning("backup", head.revision(), shared.holdMax());
+      hold.yieldTo(shared.writeSoon);
+    }
+  }
+
+  private void upload() throws IOException {
+    Spooled segment = spooled;
+    if (segment == null) {
+      return;
+    }
+    shared.archive.bucket().put(segment.end.point.name(), segment.file.content());
+    shared.status.addUploaded(segment.file.channel().size());
+    shared.status.setArchivedAt(segment.began);
+    archived = segment.end;
+    discard();
+  }
+
+  /** Deletes the segment that waits. Called by the thread that writes. */
+  void discard() throws IOException {
+    Spooled segment = spooled;
+    spooled = null;
+    if (segment != null) {
+      segment.file.close();
+    }
+  }
+
+  /** Whether the next generation should begin. This one continues until that one is ready. */
+  boolean isFull() {
+    Archived end = archived;
+    return end.point.number() >= SEGMENTS_MAX
+        || end.bytes >= bytesMax
+        || !shared.clock.instant().isBefore(generation.began().plus(AGE_MAX));
+  }
+
+  /** Lets pruning continue within seconds, with or without a segment. */
+  void urge() {
+    hold.urge();
+  }
+
+  boolean isEnded() {
+    return ended;
+  }
+
+  /** Releases the hold. The generation gets no further segment. */
+  synchronized void end() {
+    ended = true;
+    hold.close();
+  }
+}

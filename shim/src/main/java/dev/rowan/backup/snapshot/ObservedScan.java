@@ -1,0 +1,28 @@
+package dev.rowan.backup.snapshot;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import java.util.function.Consumer;
+
+/** Passes a scan to a visitor, and shows its head and its rows to observers. */
+record ObservedScan(RevisionLog.ScanVisitor visitor, Consumer<Head> heads, Consumer<LogRow> rows)
+    implements RevisionLog.ScanVisitor {
+  @Override
+  public boolean head(Head head) {
+    heads.accept(head);
+    return visitor.head(head);
+  }
+
+  @Override
+  public void meta(MetaRow row) {
+    visitor.meta(row);
+  }
+
+  @Override
+  public void row(LogRow row) {
+    visitor.row(row);
+    rows.accept(row);
+  }
+}

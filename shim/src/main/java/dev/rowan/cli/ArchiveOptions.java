@@ -1,0 +1,116 @@
+package dev.rowan.cli;
+
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.BackupOptions;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.FlagType;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.UsageException;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The command line of {@code rowan backup}, and the flags of all commands that read an archive. */
+final class ArchiveOptions {
+  private static final String COMMAND = "backup";
+
+  /** The server's flags that say how to reach and decrypt an archive. */
+  private static final Set<Flag> ACCESS =
+      Set.of(
+          Flag.BACKUP_KEY_FILE,
+          Flag.BACKUP_S3_ENDPOINT,
+          Flag.BACKUP_S3_CA_FILE,
+          Flag.BACKUP_S3_PATH_STYLE);
+
+  static final String ACCESS_HELP =
+      """
+        --backup-key-file <path>
+            Keys of an encrypted archive.
+        --backup-s3-endpoint <URL>, --backup-s3-ca-file <path>, --backup-s3-path-style
+            How to reach an archive's S3 server, as for the server. Their variables count too.
+      """;
+
+  private static final String HELP =
+      """
+      Usage: rowan backup list [URL] [flags]
+             rowan backup verify [URL] [flags]
+
+      Reads the archive that a server writes with --backup-url: s3://bucket/prefix or file:///folder.
+      Without URL, ETCD_BACKUP_URL counts.
+
+        list
+            Shows the times and revisions that rowan restore --at can restore.
+        verify
+            Downloads each generation into the temporary folder, and checks all its objects. Ends
+            with status 1 if one is missing or damaged.
+
+      """
+          + ACCESS_HELP
+          + """
+            --help
+                Print this help and exit.
+          """;
+
+  private ArchiveOptions() {}
+
+  /** Adds the flags of an archive to those of a command. */
+  static Set<Flag> withAccess(Set<Flag> flags) {
+    Set<Flag> all = EnumSet.copyOf(ACCESS);
+    all.addAll(flags);
+    return all;
+  }
+
+  /** Parses the arguments after {@link #COMMAND}. */
+  static Invocation parse(List<String> args, Map<String, String> env) throws UsageException {
+    Set<Flag> named = Set.of(Flag.BACKUP_URL);
+    Arguments given =
+        Arguments.read(args, new CommandFlags(COMMAND, withAccess(named), Set.of(), Set.of()));
+    if (given.isOn(CommandFlags.HELP)) {
+      return new Invocation.Print(HELP);
+    }
+    String action = given.others().isEmpty() ? "" : given.others().getFirst();
+    if (!action.equals("list") && !action.equals("verify")) {
+      throw new UsageException("backup needs list or verify, such as: rowan backup list URL");
+    }
+    CommandFlags.rejectMore(
+        COMMAND, given, given.flags().containsKey(Flag.BACKUP_URL.key()) ? 1 : 2);
+    FlagValue url =
+        given.others().size() == 2
+            ? url(given.others().getLast())
+            : Flags.each(named, given, env).given(Flag.BACKUP_URL);
+    if (url == null) {
+      throw new UsageException("backup " + action + " needs the URL of an archive");
+    }
+    ArchiveConfig archive = archive(url, given, env);
+    return action.equals("list")
+        ? (Invocation.Job) _ -> ArchiveReport.list(archive)
+        : (Invocation.Job) progress -> ArchiveReport.verify(archive, progress);
+  }
+
+  static FlagValue url(String argument) {
+    return new FlagValue(FlagType.ARCHIVE, argument, "the archive's URL");
+  }
+
+  static ArchiveConfig archive(FlagValue url, Arguments given, Map<String, String> env)
+      throws UsageException {
+    // The variables of a server over S3 must not keep a command from reading a folder.
+    boolean folder = url.text().startsWith("file:");
+    Map<String, String> variables = new HashMap<>(env);
+    variables.keySet().removeIf(name -> folder && name.contains("_BACKUP_S3_"));
+    return BackupOptions.archive(url, Flags.each(ACCESS, given, variables));
+  }
+
+  /** Rejects the flags of an archive for another source. */
+  static void rejectAccess(Arguments given, String needs) throws UsageException {
+    for (Flag flag : ACCESS) {
+      if (given.flags().containsKey(flag.key())) {
+        throw new UsageException(flag.dashed() + " needs " + needs);
+      }
+    }
+  }
+}

@@ -1,0 +1,306 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.backup.archive.Segments;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.store.StoreConfig;
+import io.grpc.stub.StreamObserver;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What is archived, also while the bucket fails. */
+final class ArchiverTest extends BackedUpStores {
+  @Test
+  void restoreHasTheRevisionsAndLeasesOfTheStore() throws Exception {
+    Machine machine = open("a");
+    machine.grant(1);
+    machine.put("before", "1", 1);
+    machine.tick();
+    machine.grant(2);
+    machine.put("leased", "2", 2);
+    machine.put("gone", "3");
+    machine.tick();
+    machine.revoke(1);
+    machine.delete("gone");
+    machine.tick();
+
+    Content restored = restored(null);
+
+    assertThat(restored).isEqualTo(machine.content());
+    assertThat(restored.keys()).containsOnlyKeys("leased");
+    assertThat(restored.keys().get("leased").leaseId()).isEqualTo(2);
+    assertThat(restored.leases()).hasSize(1);
+  }
+
+  @Test
+  void pagesOfOneRoundMakeOneSegment() throws Exception {
+    Machine machine = start("a");
+    machine.grant(1);
+    for (int i = 0; i < 2 * Segments.PAGE_ROWS + 1; i++) {
+      machine.put("key" + i, "x", 1);
+    }
+
+    machine.tick();
+
+    assertThat(segments()).hasSize(1);
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void idleStoreUploadsNothingAndListsOnceAMinute() throws Exception {
+    Machine machine = start("a");
+    machine.tick(12);
+    machine.bucket.calls.clear();
+
+    machine.tick(60);
+
+    assertThat(machine.bucket.calls).hasSize(20).containsOnly("list claims/", "get claims/000001");
+    assertThat(machine.archiver.status().state().getLagMs()).isZero();
+  }
+
+  @Test
+  void snapshotHasTheRevisionOfItsRowsWhileClientsWrite() throws Exception {
+    Machine machine = open("a");
+    CompletableFuture<Void> writes =
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 2_000; i++) {
+            machine.put("key" + i % 100, "" + i);
+          }
+        });
+    await().until(() -> machine.revision() > 100);
+
+    machine.tick();
+    writes.join();
+    machine.tick();
+
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void outageIsReportedHoldsPruningAndLosesNothing() throws Exception {
+    Machine machine = start("a");
+    machine.bucket.refused = _ -> true;
+    for (int i = 0; i < 9; i++) {
+      machine.put("key", "" + i);
+      machine.compact();
+      machine.tick();
+    }
+
+    assertThat(machine.error(BackupTask.SEGMENT)).startsWith("refused");
+    assertThat(machine.archiver.status().state().getLagMs()).isEqualTo(90_000);
+    assertThat(machine.archiver.status().state().getFailingList()).contains("segment");
+
+    machine.bucket.repair();
+    machine.tick();
+
+    assertThat(machine.error(BackupTask.SEGMENT)).isNull();
+    assertThat(generations()).containsExactly(1L);
+    assertThat(restored(revision(5)).keys().get("key").value().toStringUtf8()).isEqualTo("3");
+    await().until(() -> !machine.has(5));
+  }
+
+  @Test
+  void uploadThatArrivedWithoutAnAnswerIsRepeatedUnchanged() throws Exception {
+    Machine machine = start("a");
+    machine.put("a", "1");
+    machine.bucket.unanswered = call -> call.startsWith("put");
+    machine.tick();
+    machine.put("b", "2");
+    machine.tick();
+    machine.bucket.repair();
+
+    machine.tick();
+
+    assertThat(segments()).hasSize(2);
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void physicalCompactionDoesNotWaitForABrokenBucket() throws Exception {
+    Machine machine = start("a");
+    machine.bucket.refused = _ -> true;
+    machine.put("key", "1");
+    machine.put("key", "2");
+    machine.compact();
+    CompletableFuture<CompactionResponse> pruned = new CompletableFuture<>();
+
+    machine
+        .store
+        .pruner()
+        .afterPruning(completing(pruned))
+        .onNext(CompactionResponse.getDefaultInstance());
+
+    assertThat(pruned).succeedsWithin(Duration.ofSeconds(30));
+    machine.bucket.repair();
+    machine.tick(2);
+    assertThat(generations()).containsExactly(1L, 2L);
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  private static <T> StreamObserver<T> completing(CompletableFuture<T> future) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(T value) {
+        future.complete(value);
+      }
+
+      @Override
+      public void onError(Throwable t) {
+        future.completeExceptionally(t);
+      }
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
+  @Test
+  void storeNearItsQuotaPrunesDespiteABrokenBucket() throws Exception {
+    StoreConfig usual = StoreConfig.DEFAULTS;
+    storeConfig =
+        new StoreConfig(
+            usual.requestTimeout(),
+            usual.leaseGrace(),
+            usual.progressInterval(),
+            usual.simpleTokenTtl(),
+            1 << 20,
+            usual.compaction(),
+            null);
+    Machine machine = start("a");
+    machine.bucket.refused = _ -> true;
+    machine.put("key", "x".repeat(900_000));
+    machine.put("key", "small");
+    machine.compact();
+
+    machine.archiver.yieldToQuota();
+
+    await().until(() -> !machine.has(2));
+  }
+
+  @Test
+  void eachMissingPermissionIsNamedAtTheStart() throws Exception {
+    Machine machine = open("a");
+    machine.bucket.refused = call -> call.startsWith("delete") || call.startsWith("abort");
+
+    machine.tick();
+
+    assertThat(machine.error(BackupTask.PERMISSIONS)).contains("refused delete", "refused abort");
+    assertThat(generations()).containsExactly(1L);
+    machine.bucket.repair();
+    machine.tick();
+    assertThat(machine.error(BackupTask.PERMISSIONS)).isNull();
+    assertThat(objects("probe.*")).isEmpty();
+  }
+
+  @Test
+  void dailyGenerationLeavesNoRevisionOut() throws Exception {
+    Machine machine = start("a");
+    pass(Duration.ofDays(1));
+    machine.put("a", "1");
+    machine.put("a", "2");
+
+    machine.archiver.keepUp();
+
+    assertThat(generations()).containsExactly(1L, 2L);
+    assertThat(restored(revision(2)).keys().get("a").value().toStringUtf8()).isEqualTo("1");
+  }
+
+  @Test
+  void oldGenerationContinuesUntilTheNewOneIsReady() throws Exception {
+    Machine machine = start("a");
+    machine.bucket.refused = call -> call.matches("put .*/snapshot");
+    pass(Duration.ofDays(1));
+    for (int i = 0; i < 5; i++) {
+      machine.put("key" + i, "x");
+      machine.tick();
+    }
+
+    assertThat(machine.error(BackupTask.SNAPSHOT)).startsWith("refused put");
+    assertThat(restored(null)).isEqualTo(machine.content());
+    assertThat(objects("claims/.*")).hasSize(2);
+  }
+
+  @Test
+  void emptiedBucketGetsANewGeneration() throws Exception {
+    Machine machine = start("a");
+    machine.put("a", "1");
+    machine.tick();
+    for (String name : objects(".*")) {
+      Files.delete(root().resolve(name));
+    }
+
+    machine.tick(7);
+
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void clockThatGoesBackStopsNothing() throws Exception {
+    Machine machine = start("a");
+    machine.put("a", "1");
+    machine.tick();
+    pass(Duration.ofDays(-3));
+    machine.put("a", "2");
+
+    machine.tick();
+
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void everyRestoreEqualsTheStoreThroughRandomKillsAndFaults() throws Exception {
+    long seed = Long.getLong("rowan.seed", System.nanoTime());
+    System.out.println("seed " + seed);
+    Random random = new Random(seed);
+    String disk = "first";
+    Map<Long, Map<String, LogRow>> states = new HashMap<>();
+    start(disk).kill();
+    states.put(1L, Map.of());
+    for (int round = 0; round < 25; round++) {
+      Machine machine = open(disk);
+      int odds = 3 + random.nextInt(60);
+      machine.bucket.refused = _ -> random.nextInt(odds) == 0;
+      machine.bucket.unanswered = call -> !call.startsWith("get") && random.nextInt(odds) == 0;
+      long archived = 0;
+      for (int steps = random.nextInt(40); steps > 0; steps--) {
+        step(machine, random);
+        states.put(machine.revision(), machine.content().keys());
+        if (random.nextInt(3) == 0) {
+          machine.tick();
+          boolean current = machine.archiver.status().state().getLagMs() == 0;
+          archived = current ? machine.revision() : archived;
+        }
+      }
+      machine.kill();
+
+      restoreInto("round" + round, null);
+
+      Content restored = content("round" + round);
+      assertThat(restored.revision()).as("seed %d", seed).isGreaterThanOrEqualTo(archived);
+      assertThat(restored.keys()).as("seed %d", seed).isEqualTo(states.get(restored.revision()));
+      disk = random.nextBoolean() ? "round" + round : disk;
+    }
+    Machine last = start(disk);
+    last.put("last", "1");
+    last.tick();
+    assertThat(restored(null)).as("seed %d", seed).isEqualTo(last.content());
+  }
+
+  private void step(Machine machine, Random random) {
+    String key = "key" + random.nextInt(8);
+    switch (random.nextInt(12)) {
+      case 0 -> machine.compact();
+      case 1, 2 -> machine.delete(key);
+      case 3 -> pass(Duration.ofHours(random.nextInt(12)));
+      default -> machine.put(key, "" + random.nextInt());
+    }
+  }
+}

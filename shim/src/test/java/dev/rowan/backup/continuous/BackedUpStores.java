@@ -1,0 +1,250 @@
+package dev.rowan.backup.continuous;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveKeys;
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.bucket.BucketConfig;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.Store;
+import dev.rowan.store.StoreConfig;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.history.HistoryStore;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.lease.LeaseRows;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Stores with one archive and a manual clock. The tests call the archiver's steps themselves. */
+abstract class BackedUpStores {
+  static final Duration INTERVAL = Duration.ofSeconds(10);
+  static final Duration RETENTION = Duration.ofDays(7);
+
+  @TempDir Path folder;
+  volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  ArchiveKeys keys = ArchiveKeys.NONE;
+  StoreConfig storeConfig = StoreConfig.DEFAULTS;
+
+  private final List<Machine> machines = new ArrayList<>();
+  private int restores;
+
+  @AfterEach
+  void killAll() {
+    machines.forEach(Machine::kill);
+  }
+
+  Path root() {
+    return folder.resolve("archive");
+  }
+
+  ArchiveConfig archive() {
+    return new ArchiveConfig(new BucketConfig.Folder(root()), keys);
+  }
+
+  Endpoint.Sqlite disk(String name) {
+    return new Endpoint.Sqlite(folder.resolve(name).resolve("rowan.db"));
+  }
+
+  void pass(Duration time) {
+    now = now.plus(time);
+  }
+
+  /** Opens a store on a disk, without a step of its archiver. */
+  Machine open(String disk) throws LogException {
+    Machine machine = new Machine(disk(disk));
+    machines.add(machine);
+    return machine;
+  }
+
+  /** Opens a store, and lets it begin a generation. */
+  Machine start(String disk) throws LogException {
+    Machine machine = open(disk);
+    machine.tick();
+    return machine;
+  }
+
+  /** Copies the disk of a stopped store. */
+  void copyDisk(String from, String to) throws IOException {
+    Files.createDirectories(folder.resolve(to));
+    Files.copy(disk(from).file(), disk(to).file());
+  }
+
+  /** The archive's files whose names match, in order. */
+  List<String> objects(String pattern) throws IOException {
+    try (Stream<Path> files = Files.walk(root())) {
+      return files
+          .filter(Files::isRegularFile)
+          .map(file -> root().relativize(file).toString())
+          .filter(name -> name.matches(pattern))
+          .sorted()
+          .toList();
+    }
+  }
+
+  List<String> segments() throws IOException {
+    return objects(".*/\\d{8}-.*");
+  }
+
+  /** The numbers of the generations that are ready. */
+  List<Long> generations() throws IOException {
+    return objects(".*/ready").stream().map(Generation::number).toList();
+  }
+
+  static Moment revision(long revision) {
+    return Moment.newBuilder().setRevision(revision).build();
+  }
+
+  static Moment time(Instant time) {
+    return Moment.newBuilder().setTimeMs(time.toEpochMilli()).build();
+  }
+
+  void restoreInto(String disk, @Nullable Moment at) throws CommandException {
+    var target = new ArchiveRestore.Target(disk(disk), null);
+    var _ = ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
+  }
+
+  /** Restores a moment into a new store, and reads that. */
+  Content restored(@Nullable Moment at) throws CommandException, LogException {
+    String disk = "restored" + restores++;
+    restoreInto(disk, at);
+    return content(disk);
+  }
+
+  Content content(String disk) throws LogException {
+    try (RevisionLog log = disk(disk).openExisting()) {
+      return Content.of(log);
+    }
+  }
+
+  /** The live keys and the leases of a store. */
+  record Content(long revision, Map<String, LogRow> keys, List<MetaRow> leases) {
+    static Content of(RevisionLog log) throws LogException {
+      KeyIndexView view = HistoryStore.index(log).view();
+      List<Long> ids = new ArrayList<>();
+      view.forEachLive(new byte[0], null, (_, id) -> ids.add(id));
+      Map<String, LogRow> keys = new TreeMap<>();
+      for (LogRow row : log.rows(ids.stream().mapToLong(id -> id).toArray())) {
+        keys.put(row.key().toStringUtf8(), row);
+      }
+      List<MetaRow> leases =
+          MetaRows.read(log).all().stream()
+              .filter(row -> row.bucket().equals(LeaseRows.BUCKET))
+              .toList();
+      return new Content(view.revision(), keys, leases);
+    }
+  }
+
+  /** One run of a server. */
+  final class Machine {
+    final Store store;
+    final FaultyBucket bucket = new FaultyBucket(archive().bucket().open());
+    final Archiver archiver;
+    private boolean killed;
+
+    private Machine(Endpoint disk) throws LogException {
+      store = Store.open(disk.open(true), storeConfig, Host.of(MemoryBudget.ofHeap(), _ -> {}));
+      var config = new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolFolder());
+      var archive = new Archive(bucket, keys, archive().toString());
+      archiver = new Archiver(store, archive, config, () -> now, () -> {});
+      run(new Command.BeginTerm(store.identity().term()));
+    }
+
+    /** Lets an interval pass, with both steps. */
+    void tick() {
+      pass(INTERVAL);
+      var _ = archiver.archiveChanges();
+      archiver.keepUp();
+    }
+
+    void tick(int times) {
+      for (int i = 0; i < times; i++) {
+        tick();
+      }
+    }
+
+    @Nullable String error(BackupTask task) {
+      return archiver.status().error(task);
+    }
+
+    private void run(Command<?> command) {
+      var _ = SmallStore.await(store.sequencer().submit(command));
+    }
+
+    long revision() {
+      return store.index().view().revision();
+    }
+
+    void put(String key, String value) {
+      put(key, value, 0);
+    }
+
+    void put(String key, String value, long lease) {
+      run(new Command.Put(SmallStore.request(key, value).setLease(lease).build()));
+    }
+
+    void delete(String key) {
+      var request = DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+      run(new Command.DeleteRange(request.build()));
+    }
+
+    void grant(long lease) {
+      run(new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(900).build()));
+    }
+
+    void revoke(long lease) {
+      run(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build()));
+    }
+
+    void compact() {
+      if (revision() > store.index().view().compactRevision()) {
+        run(new Command.Compact(CompactionRequest.newBuilder().setRevision(revision()).build()));
+      }
+    }
+
+    boolean has(long revision) throws LogException {
+      return store.log().rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
+    }
+
+    Content content() throws LogException {
+      return Content.of(store.log());
+    }
+
+    /** Stops without a last upload. */
+    void kill() {
+      if (!killed) {
+        killed = true;
+        archiver.end();
+        store.close();
+      }
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ExpiryTest extends BackedUpStores {
+  private void passDays(Machine machine, int days) {
+    for (int day = 0; day < days; day++) {
+      machine.put("day", now.toString());
+      machine.tick();
+      pass(Duration.ofDays(1));
+      machine.tick();
+    }
+  }
+
+  @Test
+  void wholeRetentionStaysRestorableAndNothingOlderIsLeft() throws Exception {
+    Machine machine = start("a");
+
+    passDays(machine, 10);
+
+    Instant from = now.minus(RETENTION);
+    assertThat(restored(time(from)).keys()).containsKey("day");
+    assertThat(generations()).containsExactly(4L, 5L, 6L, 7L, 8L, 9L, 10L, 11L);
+    assertThat(objects("(claims/)?00000[123].*")).isEmpty();
+    assertThat(objects("drills/.*")).hasSizeLessThanOrEqualTo(4);
+    assertThat(Instant.ofEpochMilli(machine.archiver.status().state().getOldestMs()))
+        .isBetween(from.minus(Duration.ofHours(25)), from);
+  }
+
+  @Test
+  void crashLoopNeitherFillsTheBucketNorDisplacesGoodGenerations() throws Exception {
+    Machine good = start("a");
+    passDays(good, 2);
+    pass(Duration.ofHours(2));
+    good.kill();
+
+    for (int i = 0; i < 25; i++) {
+      start("a").kill();
+    }
+
+    assertThat(generations()).startsWith(1L, 2L, 3L, 4L).endsWith(27L, 28L).hasSize(3 + 10 + 2);
+    assertThat(objects("claims/.*")).hasSize(15);
+  }
+
+  @Test
+  void crashesDuringTheSnapshotLeaveOneUnfinishedGeneration() throws Exception {
+    start("a").kill();
+    pass(Duration.ofDays(30));
+    Machine machine = null;
+    for (int i = 0; i < 5; i++) {
+      machine = open("a");
+      machine.bucket.refused = call -> call.matches("put .*/ready");
+      machine.tick();
+      machine.kill();
+    }
+
+    assertThat(generations()).containsExactly(1L);
+    assertThat(objects(".*/snapshot")).hasSize(2);
+    assertThat(machine.archiver.status().state().getLagMs())
+        .isGreaterThan(Duration.ofDays(30).toMillis());
+  }
+
+  @Test
+  void newestTwoAndTheLastDrilledOutliveTheRetention() throws Exception {
+    Machine drilled = start("a");
+    drilled.tick(7);
+    drilled.kill();
+
+    for (int i = 0; i < 4; i++) {
+      pass(Duration.ofDays(30));
+      start("a").kill();
+    }
+
+    assertThat(generations()).containsExactly(1L, 4L, 5L);
+  }
+
+  @Test
+  void refusedDeletesAreReportedAndBackupsGoOn() throws Exception {
+    Machine machine = start("a");
+    machine.bucket.refused = call -> call.startsWith("delete");
+
+    passDays(machine, 9);
+
+    assertThat(machine.error(BackupTask.RETENTION)).startsWith("refused delete");
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void filesOfOtherProgramsStay() throws Exception {
+    Machine machine = start("a");
+    String generation = objects(".*/ready").getFirst().replace("ready", "");
+    List<String> others =
+        List.of("notes.txt", "000001-photos/ready", "claims/form.pdf", generation + "README");
+    for (String name : others) {
+      Files.createDirectories(root().resolve(name).getParent());
+      Files.writeString(root().resolve(name), "mine");
+    }
+
+    passDays(machine, 10);
+
+    assertThat(objects(".*")).containsAll(others).doesNotContain(generation + "snapshot");
+    assertThat(machine.error(BackupTask.RETENTION)).isNull();
+  }
+}

@@ -1,0 +1,102 @@
+package dev.rowan.backup.continuous;
+
+import com.google.common.io.ByteSource;
+import com.google.common.io.ByteStreams;
+import dev.rowan.backup.bucket.Bucket;
+import dev.rowan.backup.bucket.BucketException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A real bucket whose calls can be made to fail. A call is named like {@code put claims/000001}.
+ */
+final class FaultyBucket implements Bucket {
+  private final Bucket bucket;
+  final List<String> calls = new CopyOnWriteArrayList<>();
+
+  /** These calls fail, and do nothing. */
+  volatile Predicate<String> refused = _ -> false;
+
+  /** These calls take effect, and then fail. A download breaks off. */
+  volatile Predicate<String> unanswered = _ -> false;
+
+  /** Whether putIfAbsent replaces objects, as on some servers. */
+  volatile boolean unconditional;
+
+  FaultyBucket(Bucket bucket) {
+    this.bucket = bucket;
+  }
+
+  private interface Call {
+    void run() throws BucketException;
+  }
+
+  private void call(String name, Call call) throws BucketException {
+    begin(name);
+    call.run();
+    if (unanswered.test(name)) {
+      throw new BucketException("no answer to " + name, null);
+    }
+  }
+
+  private void begin(String name) throws BucketException {
+    calls.add(name);
+    if (refused.test(name)) {
+      throw new BucketException("refused " + name, null);
+    }
+  }
+
+  void repair() {
+    refused = _ -> false;
+    unanswered = _ -> false;
+  }
+
+  @Override
+  public void prepare() throws BucketException {
+    bucket.prepare();
+  }
+
+  @Override
+  public void put(String name, ByteSource content) throws BucketException {
+    call("put " + name, () -> bucket.put(name, content));
+  }
+
+  @Override
+  public void putIfAbsent(String name, ByteSource content) throws BucketException {
+    if (unconditional) {
+      put(name, content);
+    } else {
+      call("put " + name, () -> bucket.putIfAbsent(name, content));
+    }
+  }
+
+  @Override
+  public @Nullable InputStream get(String name) throws BucketException {
+    begin("get " + name);
+    InputStream in = bucket.get(name);
+    boolean json = name.startsWith("claims/") || name.endsWith("/ready");
+    return in != null && !json && unanswered.test("get " + name) ? ByteStreams.limit(in, 10) : in;
+  }
+
+  @Override
+  public List<Entry> list(String folder) throws BucketException {
+    begin("list " + folder);
+    return bucket.list(folder);
+  }
+
+  @Override
+  public void delete(String name) throws BucketException {
+    call("delete " + name, () -> bucket.delete(name));
+  }
+
+  @Override
+  public void abortUploads(String folder) throws BucketException {
+    call("abort " + folder, () -> bucket.abortUploads(folder));
+  }
+
+  @Override
+  public void close() {}
+}

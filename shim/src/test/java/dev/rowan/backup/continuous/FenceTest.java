@@ -1,0 +1,168 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.backup.snapshot.Progress;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which store may write to an archive. */
+final class FenceTest extends BackedUpStores {
+  private Content archiveSome(String disk) throws Exception {
+    Machine machine = start(disk);
+    machine.put("a", disk);
+    machine.put("b", disk);
+    machine.tick();
+    Content content = machine.content();
+    machine.kill();
+    return content;
+  }
+
+  @Test
+  void emptyStoreDoesNotReplaceABackup() throws Exception {
+    Content archived = archiveSome("lost");
+    List<String> before = objects(".*");
+
+    Machine empty = start("empty");
+    for (int i = 0; i < 10; i++) {
+      empty.put("other", "x");
+      empty.tick();
+    }
+
+    assertThat(empty.error(BackupTask.SNAPSHOT)).contains("holds another store", "--backup-url");
+    assertThat(objects(".*")).isEqualTo(before);
+    assertThat(restored(null)).isEqualTo(archived);
+  }
+
+  @Test
+  void staleStoreStaysRefusedAfterItHasCaughtUpAndRestarted() throws Exception {
+    var _ = archiveSome("a");
+    copyDisk("a", "stale");
+    Content archived = archiveSome("a");
+
+    Machine stale = start("stale");
+    for (int i = 0; i < 20; i++) {
+      stale.put("a", "stale");
+      stale.put("b", "stale");
+    }
+    stale.compact();
+    await().until(() -> !stale.has(archived.revision()) && !stale.has(archived.revision() - 1));
+    stale.tick(7);
+    stale.kill();
+    Machine restarted = start("stale");
+
+    assertThat(restarted.error(BackupTask.SNAPSHOT)).contains("has writes that this store lacks");
+    assertThat(restored(null)).isEqualTo(archived);
+    assertThat(start("a").error(BackupTask.SNAPSHOT)).isNull();
+  }
+
+  @Test
+  void staleStoreThatCaughtUpWithoutTheBucketIsRecognisedByItsRows() throws Exception {
+    var _ = archiveSome("a");
+    copyDisk("a", "stale");
+    Content archived = archiveSome("a");
+    Machine offline = open("stale");
+    for (int i = 0; i < 20; i++) {
+      offline.put("other", "" + i);
+    }
+    offline.kill();
+
+    Machine stale = start("stale");
+
+    assertThat(stale.error(BackupTask.SNAPSHOT)).contains("has writes that this store lacks");
+    assertThat(restored(null)).isEqualTo(archived);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void twoCopiesOfOneStoreNeverMixTheirWrites(boolean unconditional) throws Exception {
+    var _ = archiveSome("a");
+    Machine first = start("a");
+    first.tick();
+    try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + disk("a").file());
+        Statement statement = file.createStatement()) {
+      Files.createDirectory(folder.resolve("copy"));
+      statement.execute("VACUUM INTO '" + disk("copy").file() + "'");
+    }
+    Machine second = open("copy");
+    first.bucket.unconditional = unconditional;
+    second.bucket.unconditional = unconditional;
+    second.tick();
+
+    for (int i = 0; i < 10; i++) {
+      first.put("writer", "first");
+      first.put("first", "" + i);
+      first.tick();
+      second.put("writer", "second");
+      second.tick();
+    }
+
+    assertThat(first.error(BackupTask.SNAPSHOT)).contains("another process has taken over");
+    assertThat(restored(null)).isEqualTo(second.content());
+    assertThat(ArchiveReport.verify(archive(), Progress.IGNORED)).contains("ok from");
+  }
+
+  @Test
+  void restoredStoreContinuesTheArchiveAndTheOldOneIsRefused() throws Exception {
+    var _ = archiveSome("old");
+    restoreInto("new", revision(2));
+
+    Machine restored = start("new");
+    restored.put("after", "the restore");
+    restored.tick();
+    Machine old = start("old");
+
+    assertThat(restored(null)).isEqualTo(restored.content());
+    assertThat(old.error(BackupTask.SNAPSHOT)).contains("holds another store");
+    restored.kill();
+    assertThat(start("new").error(BackupTask.SNAPSHOT)).isNull();
+  }
+
+  @Test
+  void restoredCopyDoesNotTakeOverFromAStoreThatStillWrites() throws Exception {
+    Machine live = start("live");
+    restoreInto("copy", null);
+    live.put("a", "1");
+    live.tick();
+
+    Machine copy = start("copy");
+    live.put("a", "2");
+    live.tick(7);
+
+    assertThat(copy.error(BackupTask.SNAPSHOT)).contains("archived after its restore");
+    assertThat(restored(null)).isEqualTo(live.content());
+  }
+
+  @Test
+  void restoredStoreThatDiedBeforeItsSnapshotBlocksNoLaterOne() throws Exception {
+    var _ = archiveSome("old");
+    restoreInto("first", null);
+    Machine first = open("first");
+    first.bucket.refused = call -> call.matches("put .*/ready");
+    first.tick();
+    first.kill();
+    restoreInto("second", null);
+
+    Machine second = start("second");
+
+    assertThat(second.error(BackupTask.SNAPSHOT)).isNull();
+    assertThat(objects(".*/snapshot")).hasSize(2);
+  }
+
+  @Test
+  void damagedSegmentDoesNotStopTheNextStart() throws Exception {
+    Content archived = archiveSome("a");
+    Files.writeString(root().resolve(segments().getLast()), "damaged");
+
+    assertThat(start("a").error(BackupTask.SNAPSHOT)).isNull();
+    assertThat(restored(null)).isEqualTo(archived);
+  }
+}

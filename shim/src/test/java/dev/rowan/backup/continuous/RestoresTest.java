@@ -1,0 +1,295 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.backup.archive.ArchiveKeys;
+import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.history.HistoryImage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Restores, exports, lists and checks of archives that a store has written. */
+final class RestoresTest extends BackedUpStores {
+  private static final String OLD_KEY = Base64.getEncoder().encodeToString(key(1));
+  private static final String NEW_KEY = Base64.getEncoder().encodeToString(key(2));
+
+  private static byte[] key(int seed) {
+    byte[] key = new byte[32];
+    new Random(seed).nextBytes(key);
+    return key;
+  }
+
+  private void useKeys(String text) throws IOException {
+    keys = ArchiveKeys.read(Files.writeString(folder.resolve("keys"), text));
+  }
+
+  /** Makes a generation with three segments, which end at the revisions 2, 3 and 4. */
+  private Machine threeSegments() throws Exception {
+    Machine machine = start("a");
+    for (int i = 1; i <= 3; i++) {
+      machine.put("key", "a secret value " + i);
+      machine.tick();
+    }
+    return machine;
+  }
+
+  private void assertRefused(String... parts) {
+    assertThatThrownBy(() -> restoreInto("target", null))
+        .isInstanceOf(CommandException.class)
+        .hasMessageContainingAll(parts);
+    assertThat(folder.resolve("target")).doesNotExist();
+  }
+
+  @Test
+  void timeRestoresTheLastStateBeforeIt() throws Exception {
+    var _ = threeSegments();
+
+    assertThat(restored(time(now)).revision()).isEqualTo(4);
+    assertThat(restored(time(now.minusMillis(1))).revision()).isEqualTo(3);
+    assertThatThrownBy(() -> restored(time(now.minusSeconds(31))))
+        .hasMessageContaining("does not have a state from before");
+    assertThatThrownBy(() -> restored(revision(5)))
+        .hasMessageContaining("does not have revision 5");
+  }
+
+  @Test
+  void revisionWithinASegmentHasTheLeasesOfItsKeys() throws Exception {
+    Machine machine = start("a");
+    machine.grant(2);
+    machine.put("short", "1", 2);
+    machine.grant(1);
+    machine.put("long", "1", 1);
+    Content then = machine.content();
+    machine.revoke(2);
+    machine.grant(3);
+    machine.put("later", "1", 3);
+    machine.tick();
+
+    Content restored = restored(revision(then.revision()));
+
+    assertThat(restored.keys()).isEqualTo(then.keys());
+    assertThat(restored.leases())
+        .containsExactly(then.leases().getFirst(), HistoryImage.endedLease(2));
+  }
+
+  @Test
+  void restoreLeavesOutWhatACompactionMadeUnreadable() throws Exception {
+    Machine machine = open("a");
+    machine.put("key", "in the snapshot");
+    machine.put("gone", "in the snapshot");
+    machine.tick();
+    machine.delete("gone");
+    machine.put("key", "second");
+    machine.put("key", "third");
+    machine.compact();
+    machine.put("key", "fourth");
+    machine.tick();
+
+    var target = new ArchiveRestore.Target(disk("b"), null);
+    String report = ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED);
+
+    assertThat(report).contains("revision 7, compact revision 6, 2 changes of keys");
+    assertThat(content("b")).isEqualTo(machine.content());
+  }
+
+  @Test
+  void missingSegmentNamesTheLastMomentWhichRestores() throws Exception {
+    var _ = threeSegments();
+    Files.delete(root().resolve(segments().get(1)));
+
+    assertRefused("segment 2 of generation", "(revision 2)", "--at 2026-01-01T00:00:20.000Z");
+    assertThat(restored(time(Instant.parse("2026-01-01T00:00:20Z"))).revision()).isEqualTo(2);
+    assertThat(ArchiveReport.list(archive())).contains("1-2", "segment 2 of generation");
+    assertThatThrownBy(() -> ArchiveReport.verify(archive(), Progress.IGNORED))
+        .hasMessageContainingAll("1 of 1 generations", "segment 2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noDamageOfASegmentIsRestored(boolean encrypted) throws Exception {
+    if (encrypted) {
+      useKeys(OLD_KEY);
+    }
+    var _ = threeSegments();
+    Path segment = root().resolve(segments().getLast());
+    byte[] whole = Files.readAllBytes(segment);
+
+    // The first ten bytes of gzip have fields without a meaning.
+    for (int at = 10; at < whole.length; at += 7) {
+      byte[] flipped = whole.clone();
+      flipped[at] ^= 0x55;
+      Files.write(segment, flipped);
+      assertRefused("is damaged", "(revision 3)");
+      Files.write(segment, Arrays.copyOf(whole, at - 10));
+      assertRefused("is damaged", "(revision 3)");
+    }
+    Files.copy(root().resolve(segments().getFirst()), segment, StandardCopyOption.REPLACE_EXISTING);
+    assertRefused("is damaged", "(revision 3)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"snapshot,missing", "snapshot,damaged", "ready,missing", "ready,damaged"})
+  void newestGenerationIsNeverSkippedSilently(String object, String fault) throws Exception {
+    threeSegments().kill();
+    var _ = threeSegments();
+    Path file = root().resolve(objects(".*/" + object).getLast());
+    if (fault.equals("missing")) {
+      Files.delete(file);
+    } else {
+      Files.writeString(file, "damaged");
+    }
+
+    assertRefused("/" + object + " is " + fault, "(revision 4)");
+  }
+
+  @Test
+  void newerFormatIsRefused() throws Exception {
+    var _ = threeSegments();
+    Path ready = root().resolve(objects(".*/ready").getFirst());
+    Files.writeString(ready, Files.readString(ready).replace("\"version\": 1", "\"version\": 2"));
+
+    assertRefused("has format 2, written by a newer Rowan");
+  }
+
+  @Test
+  void storeWithDataIsNotRestoredInto() throws Exception {
+    threeSegments().kill();
+
+    assertThatThrownBy(() -> restoreInto("a", null)).hasMessageContaining("is not empty");
+  }
+
+  @Test
+  void exportIsAPlainSnapshot() throws Exception {
+    useKeys(OLD_KEY);
+    Machine machine = threeSegments();
+    machine.grant(5);
+    machine.tick();
+    Path file = folder.resolve("exported.db");
+
+    var _ = ArchiveRestore.export(archive(), null, file, Progress.IGNORED);
+
+    var _ = Restore.restore(new RestoreSource(file, false, 0), disk("b"), Progress.IGNORED);
+    assertThat(content("b")).isEqualTo(machine.content());
+  }
+
+  @Test
+  void snapshotOfAGenerationIsAGzippedSnapshotOfEtcd() throws Exception {
+    Machine machine = open("a");
+    byte[] noise = new byte[600_000];
+    new Random(1).nextBytes(noise);
+    machine.put("text", "abc".repeat(300_000));
+    machine.put("noise", new String(noise, StandardCharsets.ISO_8859_1));
+    machine.tick();
+    Path file = folder.resolve("plain.db");
+
+    Path stored = root().resolve(objects(".*/snapshot").getFirst());
+    try (InputStream in = new GZIPInputStream(Files.newInputStream(stored))) {
+      Files.copy(in, file);
+    }
+
+    var _ = Restore.restore(new RestoreSource(file, false, 0), disk("b"), Progress.IGNORED);
+    assertThat(content("b")).isEqualTo(machine.content());
+    assertThat(Files.size(stored)).isLessThan(Files.size(file) - 800_000);
+  }
+
+  @Test
+  void oldKeysStillDecryptAndAMissingOneIsNamed() throws Exception {
+    useKeys(OLD_KEY);
+    String old = keys.current();
+    threeSegments().kill();
+    useKeys(NEW_KEY + "\n" + OLD_KEY);
+    Machine machine = threeSegments();
+
+    assertThat(restored(revision(3)).revision()).isEqualTo(3);
+    for (String name : objects(".*/(snapshot|\\d{8}-.*)")) {
+      assertThatThrownBy(() -> unzip(name)).isInstanceOf(IOException.class);
+    }
+    useKeys(NEW_KEY);
+    assertThat(restored(null)).isEqualTo(machine.content());
+    assertThatThrownBy(() -> restored(revision(3))).hasMessageContainingAll(old, "add that key");
+    keys = ArchiveKeys.NONE;
+    assertRefused("name its file in --backup-key-file");
+  }
+
+  private void unzip(String name) throws IOException {
+    try (InputStream file = Files.newInputStream(root().resolve(name));
+        InputStream in = new GZIPInputStream(file)) {
+      in.readAllBytes();
+    }
+  }
+
+  @Test
+  void keyFileWorksAsPeopleSaveIt() throws Exception {
+    useKeys(OLD_KEY);
+    String fingerprint = keys.current();
+    Path file = folder.resolve("keys");
+
+    for (String text :
+        List.of(
+            "\uFEFF" + OLD_KEY + "\r\n",
+            "# since May\n\n  " + OLD_KEY + "  # current\n" + NEW_KEY,
+            HexFormat.of().withUpperCase().formatHex(key(1)))) {
+      assertThat(ArchiveKeys.read(Files.writeString(file, text)).current()).isEqualTo(fingerprint);
+    }
+    Files.writeString(file, OLD_KEY, StandardCharsets.UTF_16);
+    assertThat(ArchiveKeys.read(file).current()).isEqualTo(fingerprint);
+    assertThatThrownBy(() -> useKeys(OLD_KEY + "\nmy password"))
+        .hasMessageContainingAll("line 2", "openssl rand")
+        .hasMessageNotContaining("my password");
+    assertThatThrownBy(() -> useKeys("\n")).hasMessageContaining("has no key");
+  }
+
+  @Test
+  void emptyStoreIsRestoredAboveEveryRevisionThatClientsMayKnow() throws Exception {
+    now = Instant.now().minusSeconds(60);
+    Machine machine = threeSegments();
+
+    assertThat(new EmptyStoreRestore(archive(), () -> false).attempt(disk("b"))).isTrue();
+
+    assertThat(content("b").keys()).isEqualTo(machine.content().keys());
+    Machine restored = start("b");
+    assertThat(restored.revision()).isGreaterThan(20 * 100_000);
+    assertThat(restored.store.index().view().compactRevision()).isEqualTo(restored.revision());
+    restored.put("after", "1");
+    restored.tick(7);
+    assertThat(restored(null)).isEqualTo(restored.content());
+    assertThat(restored.archiver.status().state().getGoodDrillMs()).isPositive();
+    assertThat(EmptyStoreRestore.bump(Duration.ofDays(365))).isLessThan(RowId.REVISION_MAX / 10);
+  }
+
+  @Test
+  void emptyStoreBeginsOnlyIfTheBucketAnswersAndHasNoBackup() throws Exception {
+    var restore = new EmptyStoreRestore(archive(), () -> false);
+
+    assertThat(restore.attempt(disk("b"))).isFalse();
+    Files.createDirectory(root());
+    assertThat(restore.attempt(disk("b"))).isTrue();
+
+    var _ = threeSegments();
+    Files.delete(root().resolve(objects(".*/ready").getFirst()));
+    assertThatThrownBy(() -> restore.attempt(disk("b"))).hasMessageContaining("ready is missing");
+  }
+}
