@@ -1,7 +1,5 @@
 package dev.rowan.raft.transport;
 
-import static org.awaitility.Awaitility.await;
-
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.RaftMeasures;
 import io.netty.buffer.ByteBuf;
