@@ -42,7 +42,17 @@ final class JooqLoadingIT {
     assertThat(loadedClasses(MariaDbServer.shared().newDatabase())).doesNotContain("org.jooq.");
   }
 
-  /** Runs a server through its start, writes, upkeep and stop. Returns the JVM's log of classes. */
+  @Test
+  void backupIntoAFolderLoadsNeitherJooqNorAwsNorTink() throws IOException {
+    String url = "--backup-url=file://" + Server.newFolder("archive");
+
+    assertThat(loadedClasses(Rowan.newFile(), url)).isEmpty();
+  }
+
+  /**
+   * Runs a server through its start, writes, upkeep and stop. Returns its classes of optional
+   * libraries.
+   */
   private static String loadedClasses(String endpoint, String... flags) throws IOException {
     Path folder = Server.newFolder("jooq");
     Path classes = folder.resolve("classes");
@@ -75,7 +85,7 @@ final class JooqLoadingIT {
     }
     return Files.readString(classes)
         .lines()
-        .filter(line -> line.startsWith("org.jooq."))
+        .filter(line -> line.matches("(org.jooq|software.amazon|com.google.crypto.tink)\\..*"))
         .collect(Collectors.joining("\n"));
   }
 }

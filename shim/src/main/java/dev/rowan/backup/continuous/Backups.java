@@ -44,8 +44,11 @@ public final class Backups implements AutoCloseable {
     archive = config.archive().open();
     archiver = new Archiver(store, archive, config, InstantSource.system(), segmentWanted::release);
     interval = config.interval();
-    segments = thread(host, "rowan-backup", this::writeSegments);
-    upkeep = thread(host, "rowan-backup-upkeep", this::keepUp);
+    segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
+    upkeep = host.named("rowan-backup-upkeep", () -> run(this::keepUp, host));
+    // A call of the bucket may ignore an interrupt.
+    segments.setDaemon(true);
+    upkeep.setDaemon(true);
   }
 
   /** Starts the backup of a store that serves no client yet. Doesn't wait for the bucket. */
@@ -65,22 +68,14 @@ public final class Backups implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  private static Thread thread(Host host, String name, Loop loop) {
-    Thread thread =
-        host.named(
-            name,
-            () -> {
-              try {
-                loop.run();
-              } catch (InterruptedException e) {
-                log.trace("the server stops");
-              } catch (RuntimeException | Error e) {
-                host.failed().accept(e);
-              }
-            });
-    // A call of the bucket may ignore an interrupt.
-    thread.setDaemon(true);
-    return thread;
+  private static void run(Loop loop, Host host) {
+    try {
+      loop.run();
+    } catch (InterruptedException e) {
+      log.trace("the server stops");
+    } catch (RuntimeException | Error e) {
+      host.failed().accept(e);
+    }
   }
 
   public BackupStatus status() {

@@ -36,7 +36,7 @@ final class ArchiverTest extends BackedUpStores {
 
     assertThat(restored).isEqualTo(machine.content());
     assertThat(restored.keys()).containsOnlyKeys("leased");
-    assertThat(restored.keys().get("leased").leaseId()).isEqualTo(2);
+    assertThat(restored.row("leased").leaseId()).isEqualTo(2);
     assertThat(restored.leases()).hasSize(1);
   }
 
@@ -103,7 +103,7 @@ final class ArchiverTest extends BackedUpStores {
 
     assertThat(machine.error(BackupTask.SEGMENT)).isNull();
     assertThat(generations()).containsExactly(1L);
-    assertThat(restored(revision(5)).keys().get("key").value().toStringUtf8()).isEqualTo("3");
+    assertThat(restored(revision(5)).row("key").value().toStringUtf8()).isEqualTo("3");
     await().until(() -> !machine.has(5));
   }
 
@@ -210,7 +210,7 @@ final class ArchiverTest extends BackedUpStores {
     machine.archiver.keepUp();
 
     assertThat(generations()).containsExactly(1L, 2L);
-    assertThat(restored(revision(2)).keys().get("a").value().toStringUtf8()).isEqualTo("1");
+    assertThat(restored(revision(2)).row("a").value().toStringUtf8()).isEqualTo("1");
   }
 
   @Test

@@ -38,6 +38,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +148,10 @@ abstract class BackedUpStores {
 
   /** The live keys and the leases of a store. */
   record Content(long revision, Map<String, LogRow> keys, List<MetaRow> leases) {
+    LogRow row(String key) {
+      return Objects.requireNonNull(keys.get(key), key);
+    }
+
     static Content of(RevisionLog log) throws LogException {
       KeyIndexView view = HistoryStore.index(log).view();
       List<Long> ids = new ArrayList<>();

@@ -52,18 +52,17 @@ final class ExpiryTest extends BackedUpStores {
   void crashesDuringTheSnapshotLeaveOneUnfinishedGeneration() throws Exception {
     start("a").kill();
     pass(Duration.ofDays(30));
-    Machine machine = null;
     for (int i = 0; i < 5; i++) {
-      machine = open("a");
+      Machine machine = open("a");
       machine.bucket.refused = call -> call.matches("put .*/ready");
       machine.tick();
+      assertThat(machine.archiver.status().state().getLagMs())
+          .isGreaterThan(Duration.ofDays(30).toMillis());
       machine.kill();
     }
 
     assertThat(generations()).containsExactly(1L);
     assertThat(objects(".*/snapshot")).hasSize(2);
-    assertThat(machine.archiver.status().state().getLagMs())
-        .isGreaterThan(Duration.ofDays(30).toMillis());
   }
 
   @Test

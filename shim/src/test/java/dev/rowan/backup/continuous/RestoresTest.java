@@ -26,6 +26,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -163,6 +165,29 @@ final class RestoresTest extends BackedUpStores {
     }
 
     assertRefused("/" + object + " is " + fault, "(revision 4)");
+  }
+
+  /** The archive was written by commit 62fb2d69: one generation without a key, and one with it. */
+  @Test
+  void archiveOfTheFirstFormatRestores() throws Exception {
+    try (var zip = new ZipInputStream(getClass().getResourceAsStream("/archive-1.zip"))) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        if (!entry.isDirectory()) {
+          Path file = root().resolve(entry.getName());
+          Files.createDirectories(file.getParent());
+          Files.copy(zip, file);
+        }
+      }
+    }
+    assertThat(restored(revision(2)).keys()).containsOnlyKeys("a");
+    keys = ArchiveKeys.read(root().resolve("key"));
+
+    var target = new ArchiveRestore.Target(disk("b"), null);
+    assertThat(ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED))
+        .contains("2026-12-26T10:23:25.333Z", "revision 5, compact revision 4")
+        .contains("1 leases, 1 users, 1 roles");
+    assertThat(content("b").keys()).containsOnlyKeys("a", "c");
+    assertThat(content("b").row("c").value().toStringUtf8()).isEqualTo("3");
   }
 
   @Test

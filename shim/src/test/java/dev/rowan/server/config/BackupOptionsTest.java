@@ -8,6 +8,7 @@ import dev.rowan.backup.continuous.BackupConfig;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class BackupOptionsTest {
   private static BackupConfig parse(Map<String, String> env, String flags) throws UsageException {
     Flags read = Flags.read(Flags.arguments(List.of(flags.split(" ", -1))), env);
-    return Options.server(read, Map.of(), false).backup();
+    return Objects.requireNonNull(Options.server(read, Map.of(), false).backup());
   }
 
   @Test

@@ -1,0 +1,139 @@
+package dev.rowan.harness;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * SeaweedFS from conda-forge, as an S3 server on loopback. Its users are {@link #ADMIN}, {@link
+ * #READER} and {@link #WRITER}, each with {@link #SECRET}.
+ *
+ * @param port for HTTP
+ * @param tlsPort for HTTPS
+ */
+public record S3Server(ServerProcess process, int port, int tlsPort) implements AutoCloseable {
+  /** The only bucket. */
+  public static final String BUCKET = "backups";
+
+  public static final String ADMIN = "admin";
+
+  /** May not write. */
+  public static final String READER = "reader";
+
+  /** May not list. */
+  public static final String WRITER = "writer";
+
+  public static final String SECRET = "dummy-secret";
+
+  private static final String VERSION = "4.18";
+
+  /** Starts a server with a certificate and its key, and returns when it serves. */
+  public static S3Server start(Path certificate, Path key) throws IOException {
+    Path folder = Folders.temporary();
+    Path users = Files.writeString(folder.resolve("users.json"), users());
+    int port = Ports.free();
+    int tlsPort = Ports.free();
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                program().toString(),
+                "server",
+                "-dir=" + folder,
+                "-ip=127.0.0.1",
+                "-ip.bind=127.0.0.1",
+                "-master.telemetry=false",
+                "-master.volumeSizeLimitMB=256",
+                "-volume.max=100",
+                "-volume.minFreeSpace=0",
+                "-filer.localSocket=" + folder.resolve("filer"),
+                "-s3",
+                "-s3.config=" + users,
+                "-s3.ip.bind=127.0.0.1",
+                "-s3.localSocket=" + folder.resolve("s3"),
+                "-s3.port=" + port,
+                "-s3.port.https=" + tlsPort,
+                "-s3.port.iceberg=0",
+                "-s3.cert.file=" + certificate,
+                "-s3.key.file=" + key));
+    for (String name : List.of("master", "volume", "filer")) {
+      command.add("-" + name + ".port=" + Ports.free());
+    }
+    for (String name : List.of("master", "volume", "filer", "s3")) {
+      command.add("-" + name + ".port.grpc=" + Ports.free());
+    }
+    ServerProcess process =
+        ServerProcess.start(command, Folders.kept("s3").resolve("log"), "at http port " + port);
+    var server = new S3Server(process.awaitReady(), port, tlsPort);
+    await().until(() -> !server.curl("", "--request", "PUT").failed());
+    await().until(() -> !server.curl("/started", "--request", "PUT", "--data", "yes").failed());
+    return server;
+  }
+
+  private static String users() {
+    String user =
+        """
+        {"name": "%1$s", "credentials": [{"accessKey": "%1$s", "secretKey": "%2$s"}], "actions": [%3$s]}\
+        """;
+    return "{\"identities\": ["
+        + String.join(
+            ",",
+            user.formatted(ADMIN, SECRET, "\"Admin\", \"Read\", \"Write\", \"List\""),
+            user.formatted(READER, SECRET, "\"Read\", \"List\""),
+            user.formatted(WRITER, SECRET, "\"Read\", \"Write\""))
+        + "]}";
+  }
+
+  private static Path program() {
+    Path folder =
+        Folders.cached(
+            Folders.CACHE,
+            "seaweedfs-" + VERSION,
+            empty -> {
+              String prefix = empty.resolve("env").toString();
+              Exec installed =
+                  Exec.run(
+                      "micromamba",
+                      "create",
+                      "-y",
+                      "-p",
+                      prefix,
+                      "-c",
+                      "conda-forge",
+                      "seaweedfs=" + VERSION);
+              if (installed.failed()) {
+                throw Required.missing("micromamba does not give SeaweedFS: " + installed.output());
+              }
+            });
+    return folder.resolve("env/bin/weed");
+  }
+
+  /** Sends a request for a path below the bucket, as {@link #ADMIN}. */
+  public Exec curl(String path, String... arguments) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "curl",
+                "--silent",
+                "--fail-with-body",
+                "--noproxy",
+                "*",
+                "--aws-sigv4",
+                "aws:amz:us-east-1:s3",
+                "--user",
+                ADMIN + ":" + SECRET,
+                "--header",
+                "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                "http://127.0.0.1:" + port + "/" + BUCKET + path));
+    command.addAll(List.of(arguments));
+    return Exec.run(command.toArray(String[]::new));
+  }
+
+  @Override
+  public void close() {
+    process.close();
+  }
+}

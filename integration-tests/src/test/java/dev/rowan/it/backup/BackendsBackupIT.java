@@ -1,0 +1,213 @@
+package dev.rowan.it.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Client;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
+import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.AuthGrpc;
+import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserListRequest;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each backend writes an archive, passes its drill, and is filled from the archive. */
+final class BackendsBackupIT {
+  private static final long LEASE = 7;
+
+  @TempDir Path folder;
+  private final List<Server> servers = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    servers.forEach(Server::close);
+  }
+
+  private String url() {
+    return "file://" + folder.resolve("archive");
+  }
+
+  private String[] flags(String... more) {
+    return Stream.concat(
+            Stream.of("--backup-url=" + url(), "--backup-interval=200ms"), Stream.of(more))
+        .toArray(String[]::new);
+  }
+
+  private Server kept(Server server) {
+    servers.add(server);
+    return server;
+  }
+
+  @Test
+  void fileIsArchivedUpToItsStopAndExportedForEtcd() {
+    Server server = kept(Rowan.overSqlite("--backup-url=" + url(), "--backup-interval=1h"));
+    Archived.awaitGeneration(server);
+    fill(server, "a");
+    List<Object> expected = content(server);
+    assertThat(server.process().terminate()).isZero();
+
+    String endpoint = Rowan.newFile();
+    assertThat(run("restore", url(), "--endpoint=" + endpoint))
+        .contains("1 leases, 1 users, 1 roles");
+
+    assertThat(content(kept(Rowan.over(endpoint)))).isEqualTo(expected);
+    assertThat(run("backup", "list", url())).contains("GENERATION", "000001-");
+    assertThat(run("backup", "verify", url())).contains(": ok from ");
+    String file = folder.resolve("exported.db").toString();
+    assertThat(run("export", file, "--backup-url=" + url(), "--at=5")).contains("revision 5");
+    String etcdutl = GoBinaries.path(GoProgram.ETCDUTL).toString();
+    assertThat(Exec.output(etcdutl, "snapshot", "status", file, "-w", "json"))
+        .contains("\"revision\":5");
+    Exec.output(etcdutl, "snapshot", "restore", file, "--data-dir=" + folder.resolve("etcd"));
+  }
+
+  @Test
+  void instancesOverPostgresTakeTurnsAndRestoreALostDatabase() {
+    instancesTakeTurnsAndRestore(PostgresServer.shared());
+  }
+
+  @Test
+  void instancesOverMariaDbTakeTurnsAndRestoreALostDatabase() {
+    instancesTakeTurnsAndRestore(MariaDbServer.shared());
+  }
+
+  private void instancesTakeTurnsAndRestore(DatabaseServer database) {
+    String endpoint = database.newDatabase();
+    Server first = kept(Rowan.over(endpoint, flags()));
+    Server second = kept(Rowan.over(endpoint, flags()));
+    fill(second, "a");
+    Archived.awaitPositive(first, "rowan_backup_last_good_drill_timestamp_seconds");
+    assertThat(Scrape.of(second.port()).value("rowan_backup_uploaded_bytes_total")).isZero();
+
+    assertThat(first.process().terminate()).isZero();
+    write(second, "b");
+    Archived.awaitBy(second);
+    List<Object> expected = content(second);
+    second.process().kill();
+
+    String empty = database.newDatabase();
+    List<Server> restored =
+        IntStream.range(0, 2)
+            .mapToObj(_ -> kept(Rowan.starting(empty, flags("--restore-if-empty"))))
+            .toList();
+    for (Server each : restored) {
+      each.process().awaitReady();
+      // The hash differs, because the restore has compacted the store.
+      assertThat(content(each).subList(1, expected.size()))
+          .isEqualTo(expected.subList(1, expected.size()));
+    }
+    Archived.awaitBy(Server.leader(restored));
+  }
+
+  @Test
+  void nextLeaderOfAQuorumContinuesAndANewQuorumIsRestored() {
+    List<Server> members = new ArrayList<>(Rowan.quorum(3, flags()));
+    servers.addAll(members);
+    Server leader = Server.leader(members);
+    fill(leader, "a");
+    Archived.awaitPositive(leader, "rowan_backup_last_good_drill_timestamp_seconds");
+
+    leader.process().kill();
+    members.remove(leader);
+    Server next = Server.leader(members);
+    write(next, "b");
+    Archived.awaitBy(next);
+    List<Object> expected = content(next);
+    members.forEach(member -> member.process().kill());
+
+    List<String> peers =
+        IntStream.range(0, 3).mapToObj(_ -> "http://127.0.0.1:" + Ports.free()).toList();
+    String cluster = "--initial-cluster=m0=%s,m1=%s,m2=%s".formatted(peers.toArray());
+    List<Server> restored = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      Path home = Server.newFolder("restored-member");
+      run("restore", url(), "--name=m" + i, cluster, "--data-dir=" + home.resolve("data"));
+      restored.add(
+          kept(
+              Rowan.member(
+                  home,
+                  Ports.free(),
+                  flags("--name=m" + i, cluster, "--listen-peer-urls=" + peers.get(i)))));
+    }
+    restored.forEach(member -> member.process().awaitReady());
+    assertThat(content(restored.getFirst())).isEqualTo(expected);
+    Archived.awaitBy(Server.leader(restored));
+  }
+
+  private static String run(String... arguments) {
+    ServerProcess command = Rowan.command(List.of(arguments));
+    assertThat(command.awaitExit()).as(command.log()).isZero();
+    return command.log();
+  }
+
+  private static void fill(Server server, String prefix) {
+    try (Client client = server.client()) {
+      var _ =
+          client
+              .lease()
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(900).build());
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(client.channel());
+      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("ada").setPassword("x").build());
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("reader").build());
+    }
+    write(server, prefix);
+  }
+
+  /** Puts, deletes and compacts. */
+  private static void write(Server server, String prefix) {
+    try (Client client = server.client()) {
+      long revision = 0;
+      for (int i = 0; i < 30; i++) {
+        PutRequest put = Requests.put(prefix + i % 10, "" + i).setLease(i % 2 * LEASE).build();
+        revision = client.kv().put(put).getHeader().getRevision();
+      }
+      var _ = client.kv().deleteRange(Requests.delete(prefix + 3).build());
+      var _ = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision - 5).build());
+    }
+  }
+
+  /** The hash of all revisions first, then the keys, the lease and the users. */
+  private static List<Object> content(Server server) {
+    try (Client client = server.client()) {
+      RangeResponse keys = client.kv().range(Requests.all().build());
+      LeaseTimeToLiveResponse lease =
+          client
+              .lease()
+              .leaseTimeToLive(
+                  LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build());
+      return List.of(
+          client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHash(),
+          keys.getKvsList(),
+          lease.getGrantedTTL(),
+          Set.copyOf(lease.getKeysList()),
+          AuthGrpc.newBlockingStub(client.channel())
+              .userList(AuthUserListRequest.getDefaultInstance())
+              .getUsersList());
+    }
+  }
+}

@@ -1,0 +1,405 @@
+package dev.rowan.it.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.S3Server;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Client;
+import dev.rowan.it.Launcher;
+import dev.rowan.it.Scrape;
+import dev.rowan.it.Server;
+import dev.rowan.it.clients.KubeApiserver;
+import dev.rowan.it.clients.KubernetesApi;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.net.tls.Authority;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.mvccpb.KeyValue;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Backups into a real S3 server. {@code -Drowan.backup.rounds=100} lengthens the random run, and
+ * {@code -Drowan.seed} repeats its choices.
+ */
+final class S3BackupIT {
+  private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+
+  private static S3Server s3;
+  private static Path authority;
+
+  private final String prefix = "stores/" + UUID.randomUUID();
+  private final String url = "s3://" + S3Server.BUCKET + "/" + prefix;
+  private final Path folder = Server.newFolder("s3-backup");
+  private final List<Server> servers = new ArrayList<>();
+  private Relay relay;
+
+  @BeforeAll
+  static void startS3() throws IOException {
+    Path folder = Server.newFolder("s3-certificates");
+    Authority issuer = new Authority();
+    authority = issuer.writeRoot(folder);
+    List<Path> files = Authority.write(folder, "s3", issuer.server());
+    s3 = S3Server.start(files.getFirst(), files.getLast());
+  }
+
+  @AfterAll
+  static void stopS3() {
+    s3.close();
+  }
+
+  @BeforeEach
+  void connect() throws IOException {
+    relay = new Relay(s3.port());
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    servers.forEach(Server::close);
+    relay.close();
+  }
+
+  /** Rowan with dummy keys, and with nothing that could lead it to another address. */
+  private List<String> command(String user, List<String> arguments) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "env",
+                "AWS_ACCESS_KEY_ID=" + user,
+                "AWS_SECRET_ACCESS_KEY=" + S3Server.SECRET,
+                "AWS_EC2_METADATA_DISABLED=true",
+                "AWS_CONFIG_FILE=/dev/null",
+                "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
+                "ETCD_BACKUP_S3_ENDPOINT=" + relay.url(),
+                "ETCD_BACKUP_S3_PATH_STYLE=true"));
+    command.addAll(Launcher.command(List.of(), arguments));
+    return command;
+  }
+
+  private Server launch(String user, String... flags) {
+    Path own = servers.isEmpty() ? folder : Server.newFolder("s3-backup");
+    int port = Ports.free();
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--data-dir=" + own.resolve("data"),
+                "--listen-client-urls=http://127.0.0.1:" + port,
+                "--backup-url=" + url,
+                "--backup-interval=100ms"));
+    arguments.addAll(List.of(flags));
+    ServerProcess process = ServerProcess.start(command(user, arguments), own.resolve("log"));
+    servers.add(new Server("s3-backup", process, port, own));
+    return servers.getLast();
+  }
+
+  private Server start(String... flags) {
+    Server server = launch(S3Server.ADMIN, flags);
+    server.process().awaitReady();
+    return server;
+  }
+
+  private Exec run(String... arguments) {
+    return Exec.run(command(S3Server.ADMIN, List.of(arguments)).toArray(String[]::new));
+  }
+
+  private void burn(Server server) throws IOException {
+    server.process().kill();
+    try (Stream<Path> files = Files.walk(folder.resolve("data"))) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  private static void awaitLog(Server server, String... texts) {
+    await().untilAsserted(() -> assertThat(server.process().log()).contains(texts));
+  }
+
+  @Test
+  void kubeApiserverOutlivesTheLossOfTheDisk() throws Exception {
+    Server server = start("--restore-if-empty");
+    try (KubeApiserver apiserver = KubeApiserver.start(server);
+        KubernetesApi api = KubernetesApi.connect(apiserver)) {
+      List<String> names = new ArrayList<>();
+      for (int i = 0; i < 20; i++) {
+        names.add("archived-%02d".formatted(i));
+        await().until(() -> create(api, names.getLast()));
+      }
+      Archived.awaitBy(server);
+      relay.set(Relay.Fault.SILENCE);
+      assertThat(create(api, "too-late")).isTrue();
+      String cached = CONFIG_MAPS + "?resourceVersion=0";
+      await().until(() -> api.get(cached).body().contains("too-late"));
+
+      burn(server);
+      relay.set(Relay.Fault.NONE);
+      server.process().startAgain();
+
+      await().ignoreExceptions().until(() -> create(api, "afterwards"));
+      await()
+          .untilAsserted(() ->
+              assertThat(api.get(cached).body())
+                  .contains(names)
+                  .contains("afterwards")
+                  .doesNotContain("too-late"));
+      assertThat(apiserver.process().isAlive()).isTrue();
+    }
+  }
+
+  private static boolean create(KubernetesApi api, String name) throws Exception {
+    HttpResponse<String> answer =
+        api.apply(
+            CONFIG_MAPS + "/" + name + "?fieldManager=test",
+            "{apiVersion: v1, kind: ConfigMap, metadata: {name: " + name + "}}");
+    return answer.statusCode() / 100 == 2;
+  }
+
+  @Test
+  void everyRestoreEqualsTheStoreThroughKillsAndFaults() throws Exception {
+    long seed = Long.getLong("rowan.seed", System.nanoTime());
+    int rounds = Integer.getInteger("rowan.backup.rounds", 4);
+    System.out.println("seed " + seed);
+    Random random = new Random(seed);
+    Server server = start("--restore-if-empty");
+    Counter counter = new Counter();
+    Archived.awaitGeneration(server);
+    for (int round = 0; round < rounds; round++) {
+      CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> counter.write(server));
+      if (random.nextBoolean()) {
+        long acknowledged = counter.acknowledged.get();
+        Archived.awaitBy(server);
+        counter.archived = acknowledged;
+      }
+      for (int phases = 1 + random.nextInt(3); phases > 0; phases--) {
+        List<Relay.Fault> faults = List.of(Relay.Fault.values());
+        relay.set(faults.get(random.nextInt(faults.size())));
+        long until = counter.acknowledged.get() + random.nextInt(100);
+        await().until(() -> counter.acknowledged.get() >= until);
+      }
+
+      burn(server);
+      writing.join();
+      relay.set(Relay.Fault.NONE);
+      server.process().startAgain();
+
+      counter.check(server, "seed %d, round %d".formatted(seed, round));
+    }
+    assertThat(run("backup", "verify", url).status()).isZero();
+    System.out.println(
+        rounds + " restores equal the store; it has " + counter.archived + " writes");
+  }
+
+  /** Writes transactions whose content follows from their number. */
+  private static final class Counter {
+    private static final int KEYS = 17;
+
+    final AtomicLong acknowledged = new AtomicLong();
+
+    /** The archive has at least this transaction. */
+    long archived;
+
+    private final Map<Long, Long> revisions = new ConcurrentHashMap<>();
+
+    /** Writes until the server is killed. */
+    void write(Server server) {
+      try (Client client = server.client()) {
+        for (long n = acknowledged.get() + 1; ; n++) {
+          RequestOp change =
+              n % 5 == 0
+                  ? Requests.op(Requests.delete(key(n)))
+                  : Requests.op(Requests.put(key(n), "" + n));
+          TxnRequest txn = Requests.then(Requests.op(Requests.put("n", "" + n)), change).build();
+          revisions.remove(n);
+          long revision = client.kv().txn(txn).getHeader().getRevision();
+          revisions.put(n, revision);
+          acknowledged.set(n);
+          if (n % 40 == 0) {
+            var _ =
+                client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+          }
+        }
+      } catch (StatusRuntimeException e) {
+        assertThat(e.getStatus().getCode())
+            .isIn(
+                Status.Code.UNAVAILABLE,
+                Status.Code.CANCELLED,
+                Status.Code.INTERNAL,
+                Status.Code.UNKNOWN);
+      }
+    }
+
+    private static String key(long n) {
+      return "key" + n % KEYS;
+    }
+
+    void check(Server server, String description) {
+      RangeResponse found;
+      try (Client client = server.client()) {
+        found = client.kv().range(Requests.all().build());
+      }
+      Map<String, KeyValue> keys = new TreeMap<>();
+      found.getKvsList().forEach(kv -> keys.put(kv.getKey().toStringUtf8(), kv));
+      KeyValue count = keys.remove("n");
+      long restored = count == null ? 0 : Long.parseLong(count.getValue().toStringUtf8());
+      assertThat(restored).as(description).isBetween(archived, acknowledged.get() + 1);
+      assertThat(found.getHeader().getRevision())
+          .as(description)
+          .isGreaterThan(revisions.values().stream().mapToLong(each -> each).max().orElse(0));
+      if (count != null) {
+        // The last transaction may have been archived without its answer.
+        revisions.putIfAbsent(restored, count.getModRevision());
+        assertThat(count.getVersion()).as(description).isEqualTo(restored);
+      }
+      Map<String, String> expected = new TreeMap<>();
+      for (long n = Math.max(1, restored - KEYS + 1); n <= restored; n++) {
+        if (n % 5 != 0) {
+          expected.put(key(n), n + " at " + revisions.get(n));
+        }
+      }
+      assertThat(
+              Maps.transformValues(
+                  keys, kv -> kv.getValue().toStringUtf8() + " at " + kv.getModRevision()))
+          .as(description)
+          .isEqualTo(expected);
+      archived = restored;
+      acknowledged.set(restored);
+    }
+  }
+
+  @Test
+  void emptyServerWaitsForItsBucketAndAFullOneDoesNot() throws Exception {
+    relay.set(Relay.Fault.RESET);
+    Server server = launch(S3Server.ADMIN, "--restore-if-empty");
+    awaitLog(server, "the start waits");
+    assertThat(Scrape.ask(server.port(), "/readyz"))
+        .contains("restoring the store from its archive");
+
+    relay.set(Relay.Fault.NONE);
+    server.process().awaitReady();
+    assertThat(server.process().log()).contains("the archive has no backup");
+
+    relay.set(Relay.Fault.SILENCE);
+    server.killAndStartAgain();
+    try (Client client = server.client()) {
+      var _ = client.kv().put(Requests.put("a", "1").build());
+    }
+    relay.set(Relay.Fault.RESET);
+    Archived.awaitPositive(server, "rowan_backup_failing{task=\"snapshot\"}");
+    relay.set(Relay.Fault.NONE);
+    Archived.awaitBy(server);
+  }
+
+  @Test
+  void missingPermissionsAndWrongSettingsAreNamed() {
+    awaitLog(launch(S3Server.READER), "lack the permission s3:PutObject on " + url);
+    awaitLog(launch(S3Server.WRITER), "lack the permission s3:ListBucket on " + url);
+    servers.forEach(server -> assertThat(server.process().log()).doesNotContain(S3Server.SECRET));
+
+    String secure = "--backup-s3-endpoint=https://localhost:" + s3.tlsPort();
+    assertThat(run("backup", "list", url, secure).output()).contains("--backup-s3-ca-file");
+    assertThat(run("backup", "list", "s3://missing").output())
+        .contains("there is no bucket missing");
+  }
+
+  @Test
+  void largeEncryptedArchiveGoesOverTlsInParts() throws Exception {
+    Random random = new Random(1);
+    byte[] bytes = new byte[1 << 20];
+    random.nextBytes(bytes);
+    Path key =
+        Files.writeString(
+            folder.resolve("key"), Base64.getEncoder().encodeToString(Arrays.copyOf(bytes, 32)));
+    List<String> access =
+        List.of(
+            "--backup-key-file=" + key,
+            "--backup-s3-endpoint=https://localhost:" + s3.tlsPort(),
+            "--backup-s3-ca-file=" + authority);
+    Server server = start(access.toArray(String[]::new));
+    try (Client client = server.client()) {
+      for (int i = 0; i < 20; i++) {
+        random.nextBytes(bytes);
+        var _ =
+            client
+                .kv()
+                .put(Requests.put("key" + i, "").setValue(ByteString.copyFrom(bytes)).build());
+      }
+    }
+    server.killAndStartAgain();
+    Archived.awaitBy(server);
+
+    Exec restored =
+        run(
+            Stream.concat(
+                    Stream.of("restore", url, "--data-dir=" + folder.resolve("restored")),
+                    access.stream())
+                .toArray(String[]::new));
+
+    assertThat(restored.output()).contains("revision 21", "20 changes of keys");
+    assertThat(run("backup", "verify", url).output())
+        .contains("name its file in --backup-key-file");
+  }
+
+  @Test
+  void uploadThatACrashInterruptedIsAborted() {
+    Server server = start();
+    Archived.awaitBy(server);
+    server.process().kill();
+    String generation = "000002-00000000000000ff";
+    String first = s3.curl("/" + prefix + "/claims/000001").output();
+    s3.curl(
+        "/" + prefix + "/claims/000002",
+        "--request",
+        "PUT",
+        "--data",
+        first.replaceFirst("000001-[0-9a-f]+", generation));
+    s3.curl("/" + prefix + "/" + generation + "/snapshot?uploads=", "--request", "POST");
+    assertThat(s3.curl("?uploads=").output()).contains(generation);
+
+    server.process().startAgain();
+    Archived.awaitBy(server);
+
+    assertThat(s3.curl("?uploads=").output()).doesNotContain(generation);
+  }
+
+  /** This S3 server has no KMS, so the test reads the request. */
+  @Test
+  void kmsKeyIsSentToTheServer() {
+    var _ = start("--backup-s3-kms-key-id=alias/rowan");
+
+    await()
+        .untilAsserted(() ->
+            assertThat(relay.encryptionHeaders())
+                .contains(
+                    "x-amz-server-side-encryption: aws:kms",
+                    "x-amz-server-side-encryption-aws-kms-key-id: alias/rowan"));
+  }
+}
