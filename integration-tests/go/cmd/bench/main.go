@@ -90,6 +90,9 @@ func run() error {
 	if *keeping {
 		return measureHistory(size)
 	}
+	if *backingUp {
+		return measureBackup(size)
+	}
 	if *shared {
 		return measureInstances(size)
 	}

@@ -31,6 +31,7 @@ var measures = []struct{ id, title, unit string }{
 	{"count", "count of all keys", "/s"},
 	{"watch", "events to 100 watchers", "/s"},
 	{"memory", "memory of the server", "MiB"},
+	{"restore", "restore, from a snapshot or from the archive", "ms"},
 	{"disk", "disk", "MiB"},
 	{"ready", "start to ready, empty", "ms"},
 	{"ready-million", "start to ready, many keys", "ms"},
