@@ -106,6 +106,28 @@ tls:
       duration: 2160h
       renewBefore: 720h
 
+# Continuous backup; see docs/backup.md.
+backup:
+  # s3://bucket/prefix, or file:///folder on a volume that all pods share. Empty: no backup.
+  url: ""
+  interval: 10s
+  retention: 7d
+  # For mode database: restore an empty database from the archive before serving.
+  restoreIfEmpty: false
+  # Your Secret with variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. With
+  # an IAM role in serviceAccount.annotations, leave it empty.
+  credentialsSecretName: ""
+  # Your Secret whose entry backup.key encrypts the archive.
+  keySecretName: ""
+  s3:
+    # Empty: AWS.
+    endpoint: ""
+    pathStyle: false
+    # Your Secret whose ca.crt verifies the endpoint.
+    caSecretName: ""
+    # For SSE-KMS.
+    kmsKeyId: ""
+
 # The Service for clients.
 service:
   type: ClusterIP
@@ -134,7 +156,8 @@ resources:
   limits:
     memory: 1Gi
 
-# Volume for temporary files. In mode database, a snapshot needs as much room as the store.
+# Volume for temporary files. In mode database, a snapshot needs as much room as the store, and
+# the drill of a backup up to eight times as much.
 tmp:
   # Empty: no limit.
   sizeLimit: ""

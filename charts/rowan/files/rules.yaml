@@ -195,3 +195,39 @@ groups:
           summary: The heap of Rowan at {{ $labels.instance }} is nearly full.
           description: "{{ $value | humanizePercentage }} of it is in use. If it fills up, the process ends."
           runbook: docs/troubleshooting.md#connections-and-memory
+      - alert: RowanBackupBehind
+        expr: rowan_backup_lag_seconds > 2 * rowan_backup_interval_seconds + 300
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of Rowan at {{ $labels.instance }} is behind.
+          description: The archive may lack the writes of the last {{ $value | humanizeDuration }}.
+          runbook: docs/troubleshooting.md#the-backup-fails
+      - alert: RowanBackupFails
+        expr: rowan_backup_failing == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A task of the backup of Rowan at {{ $labels.instance }} fails.
+          description: Rowan tries the task {{ $labels.task }} again. Its log has the error.
+          runbook: docs/troubleshooting.md#the-backup-fails
+      - alert: RowanBackupDrillOverdue
+        expr: time() - rowan_backup_last_good_drill_timestamp_seconds > 26 * 3600 and rowan_backup_writer == 1
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: No drill has proved the backup of Rowan at {{ $labels.instance }} for a day.
+          description: The archive may not restore. Run rowan backup verify.
+          runbook: docs/troubleshooting.md#the-backup-fails
+      - alert: RowanBackupNotExpiring
+        expr: time() - (rowan_backup_oldest_restorable_timestamp_seconds > 0) > rowan_backup_retention_seconds + 3 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of Rowan at {{ $labels.instance }} keeps expired data.
+          description: Its oldest generation is {{ $value | humanizeDuration }} old. Deletes or drills may fail.
+          runbook: docs/troubleshooting.md#the-backup-fails

@@ -32,6 +32,14 @@
 {{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" (include "rowan.fullname" .)) }}
 {{- fail (printf "the name %s can't be that of a Service: expected letters, digits and dashes, a letter first; set fullnameOverride" (include "rowan.fullname" .)) }}
 {{- end }}
+{{- with .Values.backup }}
+{{- if and (not .url) (or .restoreIfEmpty .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName (.s3).kmsKeyId) }}
+{{- fail "backup.url is empty, but other values of backup are set: expected s3://bucket/prefix or file:///folder" }}
+{{- end }}
+{{- if and .restoreIfEmpty (eq $.Values.mode "quorum") }}
+{{- fail "backup.restoreIfEmpty is true, but a quorum is restored by hand: expected false, or mode database" }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraArgs }}
 {{- if and (hasPrefix "--force-new-cluster" .) (gt (int $.Values.replicas) 1) }}
 {{- fail "extraArgs has --force-new-cluster, which would make a cluster of each member: expected with replicas 1 only" }}

@@ -1,3 +1,10 @@
+{{/* The values of the backup; empty if it is off. A release with --reuse-values may have none. */}}
+{{- define "rowan.backup" -}}
+{{- if (.Values.backup).url }}
+{{- toYaml (mergeOverwrite (dict "interval" "10s" "retention" "7d" "s3" (dict)) .Values.backup) }}
+{{- end }}
+{{- end }}
+
 {{/* Rowan's flags. */}}
 {{- define "rowan.args" -}}
 - --name=$(POD_NAME)
@@ -31,6 +38,29 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with include "rowan.backup" . | fromYaml }}
+- {{ printf "--backup-url=%s" .url | quote }}
+- --backup-interval={{ .interval }}
+- --backup-retention={{ .retention }}
+{{- if .restoreIfEmpty }}
+- --restore-if-empty
+{{- end }}
+{{- if .keySecretName }}
+- --backup-key-file=/etc/rowan/backup/key/backup.key
+{{- end }}
+{{- with .s3.endpoint }}
+- {{ printf "--backup-s3-endpoint=%s" . | quote }}
+{{- end }}
+{{- if .s3.pathStyle }}
+- --backup-s3-path-style
+{{- end }}
+{{- if .s3.caSecretName }}
+- --backup-s3-ca-file=/etc/rowan/backup/ca/ca.crt
+{{- end }}
+{{- with .s3.kmsKeyId }}
+- {{ printf "--backup-s3-kms-key-id=%s" . | quote }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraArgs }}
 - {{ . | quote }}
 {{- end }}
@@ -46,6 +76,8 @@ httpGet:
 
 {{/* The pod, the same for a Deployment and a StatefulSet but for the data. */}}
 {{- define "rowan.pod" -}}
+{{- $backup := include "rowan.backup" . | fromYaml }}
+{{- $backupSecrets := dict "key" $backup.keySecretName "ca" ($backup.s3).caSecretName -}}
 metadata:
   # Without the chart's version: a new one alone restarts nothing.
   labels:
@@ -100,6 +132,11 @@ spec:
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with $backup.credentialsSecretName }}
+      envFrom:
+        - secretRef:
+            name: {{ . | quote }}
+      {{- end }}
       ports:
         - name: client
           containerPort: 2379
@@ -143,6 +180,13 @@ spec:
           mountPath: /etc/rowan/tls/peer
           readOnly: true
         {{- end }}
+        {{- range $name, $secret := $backupSecrets }}
+        {{- if $secret }}
+        - name: backup-{{ $name }}
+          mountPath: /etc/rowan/backup/{{ $name }}
+          readOnly: true
+        {{- end }}
+        {{- end }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -175,6 +219,14 @@ spec:
       secret:
         secretName: {{ include "rowan.peerSecret" . | quote }}
         defaultMode: 0440
+    {{- end }}
+    {{- range $name, $secret := $backupSecrets }}
+    {{- if $secret }}
+    - name: backup-{{ $name }}
+      secret:
+        secretName: {{ $secret | quote }}
+        defaultMode: 0440
+    {{- end }}
     {{- end }}
     {{- with .Values.extraVolumes }}
     {{- toYaml . | nindent 4 }}

@@ -415,3 +415,49 @@ tests:
         alertname: RowanQuotaNearlyFull
       - eval_time: 20m
         alertname: RowanQuotaFull
+  - name: a bucket that stops answering
+    interval: 1m
+    input_series:
+      - series: 'rowan_backup_lag_seconds{job="rowan",instance="a"}'
+        values: '5x9 60+60x30'
+      - series: 'rowan_backup_interval_seconds{job="rowan",instance="a"}'
+        values: '10x40'
+      - series: 'rowan_backup_failing{job="rowan",instance="a",task="segment"}'
+        values: '0x9 1x30'
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RowanBackupBehind
+      - eval_time: 22m
+        alertname: RowanBackupBehind
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "rowan", instance: "a" }
+      - eval_time: 20m
+        alertname: RowanBackupFails
+      - eval_time: 26m
+        alertname: RowanBackupFails
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a", task: "segment" }
+  - name: drills and deletes that fail for days
+    interval: 4m
+    input_series:
+      - series: 'rowan_backup_writer{job="rowan",instance="a"}'
+        values: '1x1200'
+      - series: 'rowan_backup_last_good_drill_timestamp_seconds{job="rowan",instance="a"}'
+        values: '60x1200'
+      - series: 'rowan_backup_oldest_restorable_timestamp_seconds{job="rowan",instance="a"}'
+        values: '60x1200'
+      - series: 'rowan_backup_retention_seconds{job="rowan",instance="a"}'
+        values: '3600x1200'
+    alert_rule_test:
+      - eval_time: 25h
+        alertname: RowanBackupDrillOverdue
+      - eval_time: 29h
+        alertname: RowanBackupDrillOverdue
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a" }
+      - eval_time: 72h
+        alertname: RowanBackupNotExpiring
+      - eval_time: 76h
+        alertname: RowanBackupNotExpiring
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a" }

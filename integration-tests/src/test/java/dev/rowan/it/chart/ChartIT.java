@@ -27,6 +27,17 @@ final class ChartIT {
   private static final String QUORUM = "quorum-values.yaml";
   private static final String QUORUM_TLS = "quorum-tls-values.yaml";
 
+  private static final String[] BACKUP = {
+    "backup.url=s3://backups/rowan",
+    "backup.restoreIfEmpty=true",
+    "backup.credentialsSecretName=aws",
+    "backup.keySecretName=keys",
+    "backup.s3.endpoint=https://s3.example.com",
+    "backup.s3.pathStyle=true",
+    "backup.s3.caSecretName=s3-ca",
+    "backup.s3.kmsKeyId=alias/rowan"
+  };
+
   /** Kinds of operators that a bare kube-apiserver doesn't know. */
   private static final List<String> OPERATORS =
       List.of(
@@ -79,6 +90,7 @@ final class ChartIT {
         "tls.client.clientCertAuth=true | tls.client.clientCertAuth is true",
         "tls.client.caSecretName=clients | tls.client.caSecretName is clients",
         "tls.peer.allowedCommonName=member | tls.peer.allowedCommonName is member",
+        "backup.restoreIfEmpty=true | backup.url is empty",
         "fullnameOverride=1rowan | the name 1rowan can't be that of a Service",
         "extraArgs[0]=--force-new-cluster | extraArgs has --force-new-cluster",
       })
@@ -97,6 +109,26 @@ final class ChartIT {
     assertThat(rendered.output())
         .contains("--listen-client-urls=http://[::]:2379")
         .contains("--advertise-client-urls=http://[$(POD_IP)]:2379");
+  }
+
+  @Test
+  void backupGetsItsFlagsAndSecrets() {
+    Rendered deployment = Chart.one(Chart.render(DATABASE, BACKUP), "Deployment");
+
+    assertThat(new Container(deployment).flags())
+        .contains(
+            "--backup-url=s3://backups/rowan",
+            "--backup-interval=10s",
+            "--backup-retention=7d",
+            "--restore-if-empty",
+            "--backup-key-file=/etc/rowan/backup/key/backup.key",
+            "--backup-s3-endpoint=https://s3.example.com",
+            "--backup-s3-path-style",
+            "--backup-s3-ca-file=/etc/rowan/backup/ca/ca.crt",
+            "--backup-s3-kms-key-id=alias/rowan");
+    assertThat(deployment.text())
+        .contains("name: \"aws\"", "secretName: \"keys\"", "secretName: \"s3-ca\"")
+        .contains("mountPath: /etc/rowan/backup/key", "mountPath: /etc/rowan/backup/ca");
   }
 
   @Test
@@ -225,6 +257,8 @@ final class ChartIT {
         Kubernetes kubernetes = Kubernetes.connect(apiserver)) {
       assertThat(kubernetes.warnedNamespace(Chart.NAMESPACE).statusCode()).isEqualTo(201);
       assertIsStrict(kubernetes);
+      Rendered backedUp = Chart.one(Chart.render(DATABASE, BACKUP), "Deployment");
+      assertThat(kubernetes.dryRun(backedUp).statusCode()).isEqualTo(201);
       for (String values : Chart.values().toList()) {
         for (Rendered each : Chart.render(values)) {
           String type = each.apiVersion() + " " + each.kind();

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -39,6 +41,30 @@ class ConsoleIT extends OpenConsole {
 
     awaitText("h1", "settings");
     awaitText("pre", "kind: ConfigMap", "colour: red");
+  }
+
+  @Test
+  void theStoreShowsItsBackupAndItsFailure() throws IOException {
+    Path archive = Server.newFolder("archive");
+    try (Server own =
+        Rowan.overSqlite(
+            "--enable-console", "--backup-url=file://" + archive, "--backup-interval=100ms")) {
+      await()
+          .until(() ->
+              Scrape.of(own.port()).value("rowan_backup_last_good_drill_timestamp_seconds") > 0);
+      Files.move(archive, Path.of(archive + "-unmounted"));
+      try (Client client = own.client()) {
+        new Shop(client).put("/lost", "");
+      }
+      await()
+          .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"segment\"}") > 0);
+
+      open(own, "");
+
+      awaitText(
+          "#backup", "Oldest restorable time", "Last good drill", "The backup fails: segment");
+      assertThat(browser.text("#backup")).doesNotContain("none yet");
+    }
   }
 
   @Test

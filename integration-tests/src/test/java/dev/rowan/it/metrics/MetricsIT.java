@@ -73,7 +73,9 @@ class MetricsIT {
     etcd = Etcd.start("--metrics=extensive");
     rowan =
         Rowan.overSqlite(
-            "--metrics=extensive", "--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
+            "--metrics=extensive",
+            "--listen-metrics-urls=http://127.0.0.1:" + metricsPort,
+            "--backup-url=file://" + Server.newFolder("archive"));
     call(etcd);
     call(rowan);
     await()

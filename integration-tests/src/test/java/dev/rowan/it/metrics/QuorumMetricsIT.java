@@ -47,7 +47,9 @@ final class QuorumMetricsIT {
   @BeforeAll
   void callBothAlike() {
     etcd.addAll(leaderFirst(Etcd.quorum(MEMBERS, FLAGS)));
-    rowan.addAll(leaderFirst(Rowan.quorum(MEMBERS, FLAGS)));
+    String backup = "--backup-url=file://" + Server.newFolder("archive");
+    rowan.addAll(
+        leaderFirst(Rowan.quorum(MEMBERS, SteadyLeader.flags("--metrics=extensive", backup))));
     expected = measured(etcd);
     actual = measured(rowan);
   }

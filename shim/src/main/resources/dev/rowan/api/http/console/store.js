@@ -24,6 +24,7 @@ export async function store(place, signal) {
     content: [
       h('h1', {tabindex: -1, id: 'title'}, 'What fills the store'),
       figures(status, list),
+      resources.backup && backup(resources.backup),
       (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
       list.length > 0 ? table(place, list, (parts || {}).resources ?? [], isCounted) : isCounted && nothing(place),
       measured(place, resources),
@@ -54,6 +55,21 @@ function figures(status, resources) {
       figure('Writes per second', rate(sum('writes_per_second'))),
     ],
     figure('Revision', number(status.header?.revision ?? 0)));
+}
+
+/** The continuous backup. Only the leader knows its times. */
+function backup(state) {
+  const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
+  const moment = (millis, never) => Number(millis) ? timeText(millis, 'ago') : never;
+  return h('section', {id: 'backup', 'aria-label': 'Backup'},
+    state.writer
+      ? h('dl', {class: 'figures'},
+        figure('Backup is behind by', `${number(Math.round((state.lag_ms ?? 0) / 1000))} s`),
+        figure('Oldest restorable time', moment(state.oldest_ms, 'none yet')),
+        figure('Last good drill', moment(state.good_drill_ms, 'none yet')))
+      : h('p', {class: 'quiet'}, 'The leader writes the backup. Its console shows the state.'),
+    (state.failing ?? []).length > 0 && notice('bad',
+      h('strong', {}, `The backup fails: ${state.failing.join(', ')}.`), ' The server’s log has the error.'));
 }
 
 function table(place, resources, parts, isCounted) {
