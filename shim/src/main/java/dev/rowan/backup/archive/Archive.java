@@ -171,6 +171,20 @@ public final class Archive implements AutoCloseable {
     return newest;
   }
 
+  /** Warns of a claim after the last finished generation; empty if there is none. */
+  public String unfinished() throws IOException {
+    List<Long> claims = claims();
+    long last = claims.isEmpty() ? 0 : claims.getLast();
+    boolean finished =
+        last == 0
+            || generations().stream().anyMatch(each -> each.complete() && each.number() >= last);
+    return finished
+        ? ""
+        : "generation "
+            + last
+            + " was begun later and has no backup: it is unfinished, or was deleted\n";
+  }
+
   /** Deletes a generation. If that fails halfway, the rest is not taken for a backup. */
   public void delete(Generation generation) throws BucketException {
     bucket.delete(generation.name() + "/" + READY);

@@ -50,7 +50,9 @@ public final class ArchiveKeys {
    * @throws IOException with a message that contains nothing of the content
    */
   public static ArchiveKeys read(Path file) throws IOException {
-    String advice = ". Make a key with: openssl rand -base64 " + KEY_BYTES;
+    String advice =
+        ". An existing archive needs its own key. For a new one, run: openssl rand -base64 "
+            + KEY_BYTES;
     List<String> lines = TextFile.read(file, file.toString(), FILE_BYTES_MAX).lines().toList();
     Map<String, ByteString> keys = new LinkedHashMap<>();
     for (int i = 0; i < lines.size(); i++) {

@@ -20,10 +20,15 @@ public final class ArchiveReport {
     try (Archive archive = from.open()) {
       StringBuilder text = new StringBuilder();
       text.append(line("GENERATION", "FROM", "TO", "REVISIONS", "SIZE", "KEY"));
-      for (Generation generation : finished(archive)) {
+      List<Generation> generations = finished(archive);
+      for (Generation generation : generations) {
         text.append(describe(generation, archive.points(generation)));
       }
-      return text.toString();
+      if (generations.stream().allMatch(each -> each.ready() == null)) {
+        throw new CommandException(
+            "nothing can be restored: " + Chain.notReady(generations.getLast()));
+      }
+      return text + archive.unfinished();
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     }
@@ -110,7 +115,7 @@ public final class ArchiveReport {
                 + " generations cannot be restored to their end\n"
                 + text.toString().strip());
       }
-      return text.toString();
+      return text + archive.unfinished();
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     } catch (LogException e) {

@@ -27,8 +27,12 @@ import org.jspecify.annotations.Nullable;
 public final class ArchiveRestore {
   private ArchiveRestore() {}
 
-  /** A finished restore. */
-  public record Restored(Chain chain, RestoreReport report) {}
+  /**
+   * A finished restore.
+   *
+   * @param warning a line about later writes that may be lost; empty for none
+   */
+  public record Restored(Chain chain, RestoreReport report, String warning) {}
 
   /**
    * The store to fill.
@@ -53,7 +57,8 @@ public final class ArchiveRestore {
       if (restored == null) {
         throw empty(archive);
       }
-      return restored.report().text("restored the state of " + restored.chain());
+      return restored.report().text("restored the state of " + restored.chain())
+          + restored.warning();
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, target.endpoint().toString()), e);
     } catch (IOException e) {
@@ -85,6 +90,7 @@ public final class ArchiveRestore {
     if (chain == null) {
       return null;
     }
+    String warning = at == null ? archive.unfinished() : "";
     long raised = bump.applyAsLong(chain);
     Path folder = existing(target.endpoint().spoolFolder());
     try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, progress.firstHalf());
@@ -95,7 +101,7 @@ public final class ArchiveRestore {
       for (MetaRow note : notes) {
         store.add(note);
       }
-      return new Restored(chain, image.fill(store, raised, progress.secondHalf()));
+      return new Restored(chain, image.fill(store, raised, progress.secondHalf()), warning);
     }
   }
 
@@ -123,7 +129,14 @@ public final class ArchiveRestore {
             };
         var content = new Export.Content(image.head().clusterId(), image.bytes(), null, scan);
         long bytes = Export.write(content, file, _ -> {});
-        return "exported the state of " + chain + " to " + file + ": " + bytes + " bytes\n";
+        return "exported the state of "
+            + chain
+            + " to "
+            + file
+            + ": "
+            + bytes
+            + " bytes\n"
+            + (at == null ? archive.unfinished() : "");
       }
     } catch (IOException e) {
       throw failure(e);

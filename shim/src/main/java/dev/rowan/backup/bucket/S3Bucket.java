@@ -182,7 +182,8 @@ final class S3Bucket implements Bucket {
     } else if (error.contains("UnknownHost") && !config.pathStyle()) {
       advice = ". If the server has no host for each bucket, set --backup-s3-path-style";
     }
-    return what + " failed: " + error + advice;
+    String server = config.endpoint() == null ? "S3" : config.endpoint().toString();
+    return "a call of " + server + " failed (" + what + "): " + error + advice;
   }
 
   @Override

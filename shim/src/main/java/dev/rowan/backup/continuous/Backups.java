@@ -45,7 +45,7 @@ public final class Backups implements AutoCloseable {
     archiver = new Archiver(store, archive, config, InstantSource.system(), segmentWanted::release);
     interval = config.interval();
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
-    upkeep = host.named("rowan-backup-upkeep", () -> run(this::keepUp, host));
+    upkeep = host.named("rowan-generations", () -> run(this::keepUp, host));
     // A call of the bucket may ignore an interrupt.
     segments.setDaemon(true);
     upkeep.setDaemon(true);

@@ -70,6 +70,11 @@ public final class EmptyStoreRestore {
             .addKeyValue("state", restored.chain())
             .addKeyValue("revision", restored.report().head().revision())
             .log("restored the store from its archive");
+        if (!restored.warning().isEmpty()) {
+          log.atWarn()
+              .addKeyValue("reason", restored.warning().strip())
+              .log("the restored store may lack more than the last interval");
+        }
       }
       return true;
     } catch (BucketException e) {

@@ -19,6 +19,7 @@ import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ final class Fence {
   private static final int COMPARED_ROWS = 4;
 
   private static final String ADVICE =
-      ". Restore the archive, or give this store another --backup-url";
+      ". Restore the archive into an empty store, or give this store another --backup-url";
 
   private final Store store;
   private final RevisionLog log;
@@ -79,8 +80,23 @@ final class Fence {
     List<Generation> generations = archive.generations();
     Point newest = archive.newest(generations);
     long claimed = claims.isEmpty() ? 0 : claims.getLast();
-    if (newest != null) {
-      checkSuccession(newest, claimed);
+    // Segments without a snapshot are left when somebody empties the bucket under a writer.
+    Ready restorable =
+        generations.reversed().stream()
+            .map(Generation::ready)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null);
+    if (newest != null
+        && (restorable != null || archive.claim(newest.generation().number()) != null)) {
+      checkSuccession(newest, restorable, claimed);
+    }
+    if (restorable != null
+        && !restorable.getKey().isEmpty()
+        && archive.keys().current().isEmpty()) {
+      throw new ArchiveException(
+          archive
+              + " is encrypted: set --backup-key-file, or give this store another --backup-url");
     }
     long stored = generations.isEmpty() ? 0 : generations.getLast().number();
     // This process uses no name twice, even if somebody empties the bucket.
@@ -94,7 +110,8 @@ final class Fence {
     return new Claimed(generation, newest);
   }
 
-  private void checkSuccession(Point newest, long claimed) throws IOException, LogException {
+  private void checkSuccession(Point newest, @Nullable Ready restorable, long claimed)
+      throws IOException, LogException {
     if (superseded && !log.shared()) {
       throw new ArchiveException(
           "another process has taken over " + archive + ". If it has stopped, restart this one");
@@ -103,7 +120,7 @@ final class Fence {
     Head head = log.head();
     ArchiveNotes notes = ArchiveNotes.read(log);
     Claim claim = archive.claim(claimed);
-    long archived = newest.generation().clusterId();
+    long archived = restorable == null ? 0 : restorable.getHead().getClusterId();
     long owner = claim == null ? archived : claim.getClusterId();
     boolean own = owner == head.clusterId();
     if (newest.name().equals(notes.restoredPoint()) && (own || claimed == notes.restoredClaim())) {

@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is archived, also while the bucket fails. */
 final class ArchiverTest extends BackedUpStores {
@@ -228,13 +230,20 @@ final class ArchiverTest extends BackedUpStores {
     assertThat(objects("claims/.*")).hasSize(2);
   }
 
-  @Test
-  void emptiedBucketGetsANewGeneration() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void emptiedBucketGetsANewGeneration(boolean restart) throws Exception {
     Machine machine = start("a");
-    machine.put("a", "1");
     machine.tick();
     for (String name : objects(".*")) {
       Files.delete(root().resolve(name));
+    }
+    machine.put("a", "in a segment without a snapshot");
+    machine.tick();
+    assertThat(segments()).hasSize(1);
+    if (restart) {
+      machine.kill();
+      machine = open("a");
     }
 
     machine.tick(7);

@@ -191,6 +191,34 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
+  void generationThatIsGoneIsMentioned() throws Exception {
+    threeSegments().kill();
+    threeSegments().kill();
+    for (String name : objects("000002-.*")) {
+      Files.delete(root().resolve(name));
+    }
+
+    var target = new ArchiveRestore.Target(disk("b"), null);
+    assertThat(
+            List.of(
+                ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED),
+                ArchiveReport.list(archive()),
+                ArchiveReport.verify(archive(), Progress.IGNORED)))
+        .allMatch(text -> text.contains("generation 2 was begun later and has no backup"));
+  }
+
+  @Test
+  void serverThatForgotItsKeyWritesNoPlainText() throws Exception {
+    useKeys(OLD_KEY);
+    threeSegments().kill();
+    keys = ArchiveKeys.NONE;
+
+    assertThat(start("a").error(BackupTask.SNAPSHOT))
+        .contains("is encrypted: set --backup-key-file");
+    assertThat(generations()).containsExactly(1L);
+  }
+
+  @Test
   void newerFormatIsRefused() throws Exception {
     var _ = threeSegments();
     Path ready = root().resolve(objects(".*/ready").getFirst());
