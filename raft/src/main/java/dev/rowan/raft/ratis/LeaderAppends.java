@@ -2,11 +2,13 @@ package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -61,6 +63,10 @@ final class LeaderAppends {
   private CompletableFuture<AppendEntriesReplyProto> entries(AppendEntriesRequestProto request)
       throws IOException {
     long last = request.getEntries(request.getEntriesCount() - 1).getIndex();
+    if (leadership.division().getInfo().isListener()
+        && request.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry)) {
+      stopTimer();
+    }
     CompletableFuture<?> earlier = written;
     CompletableFuture<AppendEntriesReplyProto> reply = toRatis(request);
     written = CompletableFuture.allOf(earlier, reply).exceptionally(failure -> null);
@@ -139,5 +145,24 @@ final class LeaderAppends {
       failed.accept(other);
       throw other;
     }
+  }
+
+  /**
+   * Ends a learner's election timer, which it doesn't need. At the promotion Ratis would wait for
+   * the timer's thread while it holds the lock that this thread takes once a timeout. Ratis starts
+   * another timer for the voter.
+   */
+  private void stopTimer() {
+    try {
+      var _ = invoke(invoke(leadership.division(), "getRole"), "shutdownFollowerState");
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("this version of Ratis has other internals", e);
+    }
+  }
+
+  private static Object invoke(Object target, String name) throws ReflectiveOperationException {
+    Method method = target.getClass().getDeclaredMethod(name);
+    method.setAccessible(true);
+    return method.invoke(target);
   }
 }
