@@ -447,7 +447,7 @@ class ArchitectureTest {
   @Test
   void testsDoNotSleep() throws IOException {
     for (Path source : Sources.all()) {
-      if (source.toString().contains("/src/test/") && !source.endsWith("agent/Disturbed.java")) {
+      if (source.toString().contains("/src/test/") && !source.endsWith("agent/FaultyCalls.java")) {
         assertThat(Files.readString(source))
             .as("%s", source)
             .doesNotContainPattern("\\b(Thread|SECONDS|MILLISECONDS|NANOSECONDS)\\.sleep\\(");

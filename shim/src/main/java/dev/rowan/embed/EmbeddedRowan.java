@@ -93,7 +93,10 @@ public final class EmbeddedRowan implements AutoCloseable {
         FlagValue value = flags.given(flag);
         if (value != null) {
           throw value.error(
-              " is for the command rowan: remove it. An embedded server uses the program's SLF4J logging");
+              " is for the command rowan: remove it"
+                  + (flag.group == Flag.Group.LOGGING
+                      ? ". An embedded server uses the program's SLF4J logging"
+                      : ""));
         }
       }
       ServerConfig config = Options.server(flags, Map.of(), false);

@@ -141,7 +141,8 @@ public record QuorumConfig(
     if (start == Start.FORCE_NEW && !restored) {
       LOG.atWarn()
           .addKeyValue("memberId", Long.toHexString(known.memberId()))
-          .log("the member continues alone; the others must never come back");
+          .log(
+              "the member continues alone. Remove --force-new-cluster before its next start, and add the others again without their old data");
       // The leader moves the member to its address in the list of members.
       Peer alone =
           new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
