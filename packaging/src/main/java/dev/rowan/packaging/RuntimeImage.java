@@ -36,6 +36,9 @@ final class RuntimeImage {
           "java.instrument",
           "jdk.management",
           "jdk.management.agent",
+          // jOOQ, which jdeps doesn't read.
+          "java.sql",
+          "java.xml",
           // Flyway reads its scripts from the jar.
           "jdk.zipfs");
 
@@ -53,7 +56,8 @@ final class RuntimeImage {
                     "--multi-release",
                     Integer.toString(Runtime.version().feature()),
                     "--print-module-deps"),
-                jars.stream().map(Path::toString))
+                // jdeps fails on jOOQ, whose module requires a jar that is no module.
+                jars.stream().map(Path::toString).filter(jar -> !jar.matches(".*/jooq-[^/]*")))
             .toList();
     // The last line has the modules. Warnings about packages in several jars come before it.
     String found = run("jdeps", arguments).lines().reduce("", (before, line) -> line);
