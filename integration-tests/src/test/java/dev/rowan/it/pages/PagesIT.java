@@ -30,7 +30,8 @@ class PagesIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
   private static final Pattern MARK = Pattern.compile("(?m)^ *```(\\w*)$");
-  private static final Set<String> MARKS = Set.of("", "sh", "shell", "console", "yaml");
+  private static final Set<String> MARKS =
+      Set.of("", "sh", "shell", "console", "yaml", "xml", "java");
 
   /** Pages whose commands are run here. */
   private static final Set<String> RUN =
