@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,9 @@ var backingUp = flag.Bool("backup", false, "measure what a continuous backup int
 
 // backupInterval is Rowan's default. Each run of load lasts two of them.
 const backupInterval = 10 * time.Second
+
+// createsMax is more than a server makes in a run. The load generator reserves memory for each.
+const createsMax = 2_000_000
 
 func archiveOf(data string) string { return "file://" + filepath.Join(filepath.Dir(data), "archive") }
 
@@ -53,7 +55,7 @@ func measureBackedUpWrites(selected []system, r results) error {
 	for round := range *rounds + 1 {
 		for _, i := range servers {
 			prefix := fmt.Sprintf("/registry/load/%d/", round)
-			lines, err := i.loadFor(int(2*backupInterval.Seconds()), "create", prefix, 64, math.MaxInt32, 0, 1024)
+			lines, err := i.loadFor(int(2*backupInterval.Seconds()), "create", prefix, 64, createsMax, 0, 1024)
 			if err != nil {
 				return err
 			}
