@@ -26,7 +26,7 @@ public interface Cluster {
   /** Connects the sequencer before it starts, and starts the cluster's periodic work. */
   void start(Sequencer sequencer, Threads threads, Metrics metrics);
 
-  /** Tells the others that this process has stopped. Ignores a failure. Blocks. */
+  /** Removes this process from the live instances. Ignores a failure. Blocks. */
   void leave();
 
   /**

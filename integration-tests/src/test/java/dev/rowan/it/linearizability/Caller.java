@@ -84,9 +84,9 @@ final class Caller implements AutoCloseable {
   }
 
   /**
-   * Records a failed call, unless it gives no information. That is true of a request that was never
-   * sent, of one that a learner rejected, and of a read without a response. If the log contains
-   * such a write, the check reports it as unrequested.
+   * Records a failed call, unless it gives no information. It skips unsent requests, requests that
+   * a learner rejected, and reads without a response. If the log contains such a write, the check
+   * reports it as unrequested.
    */
   private void recordFailure(String incarnation, Message request, long invoked, Status status) {
     long returned = System.nanoTime();
