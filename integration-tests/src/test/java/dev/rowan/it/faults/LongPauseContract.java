@@ -14,6 +14,7 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -64,18 +65,26 @@ abstract class LongPauseContract {
         grant(paused, KEPT);
         long stopped = pauseWhileHoldingLock(paused, keeper, endpoint);
         try {
-          first.awaitEachAcknowledged();
-          second.awaitEachAcknowledged();
-          assertThat(since(stopped)).isLessThan(OTHERS_WAIT_MAX.plus(stalls.longest()));
-          grant(third, LEFT_ALONE);
+          whileRenewing(
+              keeper,
+              () -> {
+                first.awaitEachAcknowledged();
+                second.awaitEachAcknowledged();
+                assertThat(since(stopped)).isLessThan(OTHERS_WAIT_MAX.plus(stalls.longest()));
+                grant(third, LEFT_ALONE);
+              });
           keepAlive(keeper, stopped);
         } finally {
           paused.process().resume();
         }
-        List.of(first, second, load).forEach(Load::awaitEachAcknowledged);
-        others.addAll(first.stop());
-        others.addAll(second.stop());
-        writes.addAll(load.stop());
+        whileRenewing(
+            keeper,
+            () -> {
+              List.of(first, second, load).forEach(Load::awaitEachAcknowledged);
+              others.addAll(first.stop());
+              others.addAll(second.stop());
+              writes.addAll(load.stop());
+            });
       }
       assertThat(others)
           .as("writes at the running instances")
@@ -103,6 +112,20 @@ abstract class LongPauseContract {
       paused.process().resume();
     }
     throw new AssertionError("the paused instance held no lock in " + ATTEMPTS + " attempts");
+  }
+
+  /** Renews the lease during other work, which may take longer than the lease's time to live. */
+  private void whileRenewing(LeaseSession keeper, Runnable work) {
+    CompletableFuture<?> done = CompletableFuture.runAsync(work, Thread.ofPlatform()::start);
+    await()
+        .forever()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(RENEW_PERIOD)
+        .until(() -> {
+          renew(keeper);
+          return done.isDone();
+        });
+    done.join();
   }
 
   private void keepAlive(LeaseSession keeper, long stopped) {
