@@ -32,8 +32,8 @@ public final class Rowan {
   }
 
   /** Starts a server on a database with a heap in MiB, and waits until it is ready. */
-  public static Server overWithHeap(String endpoint, int megabytes) {
-    return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint);
+  public static Server overWithHeap(String endpoint, int megabytes, String... flags) {
+    return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint, flags);
   }
 
   private static Server withHeap(int megabytes, Path folder, String endpoint, String... flags) {

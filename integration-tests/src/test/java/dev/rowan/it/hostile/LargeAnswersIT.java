@@ -29,6 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Single requests that need more values than the heap holds. The server rejects and lives. */
 class LargeAnswersIT {
   private static final int HEAP_MIB = 96;
+
+  /** Requests may take 25 s. The subject is memory, and a small heap is slow on a busy machine. */
+  private static final String PATIENT = "--election-timeout=10000";
+
   private static final int KEYS = 110;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
   private static final ByteString FROM = bytes("k");
@@ -47,7 +51,7 @@ class LargeAnswersIT {
           case "MariaDB" -> MariaDbServer.shared().newDatabase();
           default -> Rowan.newFile();
         };
-    try (Server server = Rowan.overWithHeap(endpoint, HEAP_MIB);
+    try (Server server = Rowan.overWithHeap(endpoint, HEAP_MIB, PATIENT);
         Client client = server.client()) {
       for (int i = 0; i < KEYS; i++) {
         var _ =

@@ -80,6 +80,7 @@ public final class ResponseRows implements AutoCloseable {
       long pieceBytes = rows.length <= PIECE_ROWS_MIN ? Long.MAX_VALUE : PIECE_BYTES;
       if (!values.read(Arrays.copyOfRange(ids, from, to), rows, pieceBytes)) {
         pieceRows = PIECE_ROWS_MIN;
+        progress.run();
         continue;
       }
       System.arraycopy(rows, 0, found, from, rows.length);
