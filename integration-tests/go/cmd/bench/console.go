@@ -38,6 +38,16 @@ func measureConsole(size sizes) error {
 	}
 	at, deleted, changed := object{"revision": past}, object{"namespace": "team-20"}, object{"namespace": "team-10"}
 	quiet := object{"namespace": "team-05"}
+	// Changes and Deleted hide these keys.
+	var noise [][]byte
+	for _, resource := range []string{"events", "leases", "masterleases", "peerserverleases"} {
+		noise = append(noise, []byte("/registry/"+resource+"/"))
+	}
+	calm := func(filter object) object {
+		all := object{"without_prefixes": noise}
+		maps.Copy(all, filter)
+		return all
+	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\n\n%d keys, each view %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
 		machine(), size.million, repeats)
@@ -48,13 +58,17 @@ func measureConsole(size sizes) error {
 		{"store", "resources", object{}},
 		{"keys", "range", page(nil)},
 		{"keys of a namespace", "range", page(object{"filter": changed})},
-		{"keys with a text that none has", "range", page(object{"filter": object{"containing": []byte("nowhere")}})},
+		{"keys with a text that none has", "range", page(object{"filter": object{"containing": []byte("nowhere"), "ignore_case": true}})},
 		{"a deleted namespace as it was", "range", page(object{"filter": deleted, "at": at})},
 		{"changes of a key", "changes", object{"key": key, "limit": 100}},
-		{"changes of a namespace", "changes", page(object{"filter": changed, "since": at})},
-		{"changes of a namespace that has long been quiet", "changes", page(object{"filter": quiet})},
-		{"deleted", "changes", page(object{"deletions_only": true})},
-		{"deleted in a namespace that lost nothing", "changes", page(object{"filter": quiet, "deletions_only": true})},
+		{"changes of a key, explained", "changes", object{"key": key, "limit": 100, "explain": true}},
+		{"changes", "changes", page(object{"filter": calm(nil)})},
+		{"changes of a namespace", "changes", page(object{"filter": calm(changed), "since": at})},
+		{"changes of a namespace, explained", "changes", page(object{"filter": calm(changed), "since": at, "explain": true})},
+		{"changes of a namespace that has long been quiet", "changes", page(object{"filter": calm(quiet)})},
+		{"the chart", "activity", object{}},
+		{"deleted", "changes", page(object{"filter": calm(nil), "deletions_only": true, "explain": true})},
+		{"deleted in a namespace that lost nothing", "changes", page(object{"filter": calm(quiet), "deletions_only": true, "explain": true})},
 	} {
 		took, err := timesOf("http://"+i.address+"/v3/history/"+view.path, view.request)
 		if err != nil {

@@ -4,6 +4,7 @@ import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Inspection.Output;
 import dev.rowan.cli.inspect.Inspection.Question;
 import dev.rowan.cli.inspect.Inspection.Store;
+import dev.rowan.cli.inspect.KeyNames;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;
@@ -28,38 +29,39 @@ final class InspectOptions {
   private static final Set<Flag> DATABASE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
   private static final String SHOW_SECRETS = "show-secrets";
+  private static final String NAMESPACE = "namespace";
+  private static final String OUTPUT = "output";
+  private static final String ETCD_PREFIX = "etcd-prefix";
 
-  private static final String SOURCE_HELP =
+  static final String NAMES_HELP =
       """
         --namespace <text>, -n
             Only objects of this Kubernetes namespace, and the namespace itself.
+        --etcd-prefix <text>
+            The flag of that name of kube-apiserver. Default: /registry.
+      Times are like "2026-12-18 03:10" in the local zone, 2026-12-18T03:10:00Z, yesterday, "2h ago",
+      or a revision.
+      """;
+
+  private static final String SOURCE_HELP =
+      """
         --show-secrets
             Show the values of Secrets. The server logs who asked for them.
-
-      Times are like 2026-12-18T03:10:00Z, 2h or 1h30m ago, or a revision.
-
-      Rowan queries the server at http://127.0.0.1:2379, or:
-
-        --endpoints <URL,...>
-            URLs of the store's servers, of which one has to answer.
-        --cacert <path>
-            CA certificates that verify the servers. Default: Java's.
-        --cert <path>, --key <path>
-            Client certificate and key.
-        --user <name:password>
-            User of the servers. ETCDCTL_USER keeps it off the command line.
-        --endpoint <URL>, --data-dir <path>
-            Read this database, as the server's flags name it. Stop a server that uses a SQLite file.
-
-      The variables of etcdctl count too: ETCDCTL_ENDPOINTS, ETCDCTL_CACERT and so on.
-      """;
+      """
+          + NAMES_HELP
+          + RemoteOptions.HELP
+          + """
+          Rowan can also read a database without a server:
+            --endpoint <URL>, --data-dir <path>
+                The database, as the server's flags name it. Stop a server that uses a SQLite file.
+          """;
 
   private static final String HISTORY_HELP =
       """
       Usage: rowan history KEY [flags]
 
       Prints the changes of a key, newest first: their times, revisions, and what was different. KEY
-      may be an object of Kubernetes, such as deployments/default/web. If it ends with a slash, Rowan
+      may name an object as for kubectl, such as deploy/web -n shop. If it ends with a slash, Rowan
       shows all keys with that prefix.
 
         --since <time>, --until <time>
@@ -73,7 +75,7 @@ final class InspectOptions {
       """
       Usage: rowan show KEY --at TIME [flags]
 
-      Prints a key as it was. KEY may be an object of Kubernetes, such as deployments/default/web. If
+      Prints a key as it was. KEY may name an object as for kubectl, such as deploy/web -n shop. If
       it ends with a slash, Rowan shows all keys with that prefix. Without a KEY, it shows all objects
       of Kubernetes.
 
@@ -95,13 +97,16 @@ final class InspectOptions {
         rowan deleted --namespace shop --since 2h --output manifest --show-secrets |
           kubectl apply --server-side -f -
 
-      Run it again if kubectl reports that a kind is missing.
+      It brings back what existed when the deletion began, and names what it leaves out. Run it again
+      if kubectl reports that a kind is missing. Then return the objects to their owners and to Helm:
+        rowan deleted --namespace shop --since 2h --output ownership --show-secrets |
+          kubectl replace -f -
 
         --since <time>, --until <time>
             Only deletions after the one and up to the other. Default: all that are known.
-        --output <text|yaml|json|manifest>, -o
-            manifest prints the last state of each object that nobody has created again, for
-            kubectl apply. Default: text.
+        --output <text|yaml|json|manifest|ownership>, -o
+            manifest prints the objects that nobody has created again, for kubectl apply. ownership
+            prints those that are back, with their owners and field managers. Default: text.
       """
           + SOURCE_HELP;
 
@@ -125,7 +130,7 @@ final class InspectOptions {
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(SHOW_HELP);
     }
-    if (given.others().isEmpty() && !given.flags().containsKey(Names.NAMESPACE)) {
+    if (given.others().isEmpty() && !given.flags().containsKey(NAMESPACE)) {
       throw new UsageException("show needs a key, such as deployments/default/web, or --namespace");
     }
     Output output = output(given, Output.YAML, Set.of(Output.YAML, Output.JSON, Output.MANIFEST));
@@ -142,24 +147,30 @@ final class InspectOptions {
         DELETED, given, env, question, output(given, Output.TEXT, Set.of(Output.values())));
   }
 
-  /** Names of the flags that all three commands have. */
-  private static final class Names {
-    private static final String NAMESPACE = "namespace";
-    private static final String OUTPUT = "output";
-    private static final Set<String> SHORT = Set.of("n", "o");
-  }
-
   private static Arguments read(String command, Set<String> moments, List<String> args)
       throws UsageException {
     Set<String> valued = new HashSet<>(moments);
+    valued.addAll(Set.of(OUTPUT, "o"));
+    Arguments given = read(new CommandFlags(command, DATABASE, valued, Set.of(SHOW_SECRETS)), args);
+    rename(given, "o", OUTPUT);
+    return given;
+  }
+
+  /** Reads a command's own flags, and those that name keys and servers. */
+  static Arguments read(CommandFlags own, List<String> args) throws UsageException {
+    Set<String> valued = new HashSet<>(own.valued());
     valued.addAll(RemoteOptions.FLAGS);
-    valued.addAll(Set.of(Names.NAMESPACE, Names.OUTPUT));
-    valued.addAll(Names.SHORT);
+    valued.addAll(Set.of(NAMESPACE, "n", ETCD_PREFIX));
     Arguments given =
-        Arguments.read(args, new CommandFlags(command, DATABASE, valued, Set.of(SHOW_SECRETS)));
-    CommandFlags.rejectMore(command, given, 1);
-    rename(given, "n", Names.NAMESPACE);
-    rename(given, "o", Names.OUTPUT);
+        Arguments.read(
+            MomentArgument.joined(args),
+            new CommandFlags(own.command(), own.store(), valued, own.switches()));
+    // As for kubectl, a space may separate a resource from a name.
+    boolean two =
+        given.others().size() > 1
+            && given.others().stream().limit(2).noneMatch(word -> word.contains("/"));
+    CommandFlags.rejectMore(own.command(), given, two ? 2 : 1);
+    rename(given, "n", NAMESPACE);
     return given;
   }
 
@@ -170,18 +181,21 @@ final class InspectOptions {
     }
   }
 
+  static KeyNames names(Arguments given) {
+    FlagValue namespace = given.flags().get(NAMESPACE);
+    FlagValue prefix = given.flags().get(ETCD_PREFIX);
+    return new KeyNames(
+        String.join("/", given.others()),
+        namespace == null ? "" : namespace.text(),
+        prefix == null ? KeyNames.REGISTRY : prefix.text());
+  }
+
   private static Invocation inspection(
       String command, Arguments given, Map<String, String> env, Question question, Output output)
       throws UsageException {
-    FlagValue namespace = given.flags().get(Names.NAMESPACE);
     return new Invocation.Inspect(
         new Inspection(
-            store(command, given, env),
-            question,
-            given.others().isEmpty() ? "" : given.others().getFirst(),
-            namespace == null ? "" : namespace.text(),
-            output,
-            given.isOn(SHOW_SECRETS)));
+            store(command, given, env), question, names(given), output, given.isOn(SHOW_SECRETS)));
   }
 
   private static Store store(String command, Arguments given, Map<String, String> env)
@@ -201,7 +215,7 @@ final class InspectOptions {
 
   private static Output output(Arguments given, Output fallback, Set<Output> allowed)
       throws UsageException {
-    FlagValue value = given.flags().get(Names.OUTPUT);
+    FlagValue value = given.flags().get(OUTPUT);
     if (value == null) {
       return fallback;
     }
@@ -216,7 +230,7 @@ final class InspectOptions {
     throw new UsageException("--output: \"" + value.text() + "\" is not one of " + names);
   }
 
-  private static Moment moment(Arguments given, String flag) throws UsageException {
+  static Moment moment(Arguments given, String flag) throws UsageException {
     @Nullable FlagValue value = given.flags().get(flag);
     return value == null ? Moment.getDefaultInstance() : MomentArgument.parse(value);
   }

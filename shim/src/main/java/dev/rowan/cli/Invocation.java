@@ -11,6 +11,7 @@ import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.cli.inspect.Inspection;
+import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.SeededMember;
@@ -78,13 +79,21 @@ public sealed interface Invocation {
   record ExportJob(Endpoint from, Path file, @Nullable Moment at) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
-      long bytes = Export.write(from, file, at, progress);
-      return "exported to " + file + ": " + bytes + " bytes\n" + memberNote(from, at);
+      Export.Report report = Export.write(from, file, at, progress);
+      return "exported to %s: %d bytes, revision %d, %d keys\n"
+              .formatted(file, report.bytes(), report.revision(), report.keys())
+          + memberNote(from, at);
     }
   }
 
   /** Print what a store held, or what changed, and exit. */
   record Inspect(Inspection inspection) implements Invocation {}
+
+  /** Put keys back, and exit. */
+  record PutBack(Undelete.Request request) implements Invocation {}
+
+  /** Serve a remote store's console on a local port; 0 picks a free one. */
+  record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}
 
   /** Log the notes, then serve. */
   record Serve(ServerConfig config, List<Flags.Note> notes) implements Invocation {}

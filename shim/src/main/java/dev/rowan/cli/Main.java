@@ -4,7 +4,9 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.ProgressBar;
 import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Inspector;
+import dev.rowan.cli.inspect.RemoteConsole;
 import dev.rowan.cli.inspect.StandardOutput;
+import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.telemetry.logging.InitialLogging;
 import java.io.IOException;
@@ -70,6 +72,14 @@ public final class Main {
                 inspection,
                 text -> print(text, out),
                 StandardOutput.isRedirected(),
+                note -> err.println("rowan: " + note));
+        case Invocation.PutBack(Undelete.Request keys) ->
+            Undelete.run(keys, text -> print(text, out), note -> err.println("rowan: " + note));
+        case Invocation.ServeConsole console ->
+            RemoteConsole.serve(
+                console.servers(),
+                console.port(),
+                text -> print(text, out),
                 note -> err.println("rowan: " + note));
         case Invocation.Job job -> {
           String result = job.run(progress);

@@ -27,6 +27,20 @@ final class RemoteOptions {
 
   static final Set<String> FLAGS = Set.of(ENDPOINTS, CACERT, CERT, KEY, USER, PASSWORD);
 
+  static final String HELP =
+      """
+      Rowan queries the server at http://127.0.0.1:2379, or:
+        --endpoints <URL,...>
+            URLs of the store's servers, of which one has to answer.
+        --cacert <path>
+            CA certificates that verify the servers. Default: Java's.
+        --cert <path>, --key <path>
+            Client certificate and key.
+        --user <name:password>
+            User of the servers. ETCDCTL_USER keeps it off the command line.
+      The variables of etcdctl count too: ETCDCTL_ENDPOINTS, ETCDCTL_CACERT and so on.
+      """;
+
   private static final String PREFIX = "ETCDCTL_";
   private static final String LOCAL = "http://127.0.0.1:2379";
 

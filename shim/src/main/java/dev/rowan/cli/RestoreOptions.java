@@ -96,7 +96,7 @@ final class RestoreOptions {
   static Invocation parse(List<String> args, Map<String, String> env) throws UsageException {
     Arguments given =
         Arguments.read(
-            args,
+            MomentArgument.joined(args),
             new CommandFlags(
                 COMMAND,
                 ArchiveOptions.withAccess(TARGET),

@@ -16,7 +16,9 @@ enum Subcommand {
   KINE("[kine's flags]", KineOptions::parse),
   HISTORY("KEY [flags]", (args, env, _) -> InspectOptions.history(args, env)),
   SHOW("KEY --at TIME [flags]", (args, env, _) -> InspectOptions.show(args, env)),
-  DELETED("[PREFIX] [flags]", (args, env, _) -> InspectOptions.deleted(args, env));
+  DELETED("[PREFIX] [flags]", (args, env, _) -> InspectOptions.deleted(args, env)),
+  UNDELETE("KEY [--write] [flags]", (args, env, _) -> UndeleteOptions.parse(args, env)),
+  CONSOLE("[flags]", (args, env, _) -> ConsoleOptions.parse(args, env));
 
   /** The arguments, for the help. */
   final String usage;

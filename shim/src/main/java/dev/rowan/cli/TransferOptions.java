@@ -132,7 +132,9 @@ final class TransferOptions {
   private TransferOptions() {}
 
   static Invocation copy(List<String> args, Map<String, String> env) throws UsageException {
-    Arguments given = Arguments.read(args, new CommandFlags(COPY, Set.of(), Set.of(AT), Set.of()));
+    Arguments given =
+        Arguments.read(
+            MomentArgument.joined(args), new CommandFlags(COPY, Set.of(), Set.of(AT), Set.of()));
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(COPY_HELP);
     }
@@ -208,7 +210,9 @@ final class TransferOptions {
   static Invocation export(List<String> args, Map<String, String> env) throws UsageException {
     Set<Flag> flags = ArchiveOptions.withAccess(STORE);
     flags.add(Flag.BACKUP_URL);
-    Arguments given = Arguments.read(args, new CommandFlags(EXPORT, flags, Set.of(AT), Set.of()));
+    Arguments given =
+        Arguments.read(
+            MomentArgument.joined(args), new CommandFlags(EXPORT, flags, Set.of(AT), Set.of()));
     if (given.isOn(CommandFlags.HELP)) {
       return new Invocation.Print(EXPORT_HELP);
     }

@@ -90,7 +90,7 @@ class InspectOptionsTest {
     "history a --data-dir d --user me:x, --user is for a running server",
     "history a --cert c, --cert and --key must be used together",
     "history a --endpoints sqlite:///a, 'to read a database, use --endpoint'",
-    "deleted a b, unexpected argument"
+    "deleted a/b c, unexpected argument"
   })
   void wrongArgumentsAreExplained(String line, String message) {
     assertThatThrownBy(() -> parse(line))

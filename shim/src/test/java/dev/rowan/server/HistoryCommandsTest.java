@@ -7,6 +7,9 @@ import dev.rowan.cli.Main;
 import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -18,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,5 +92,92 @@ class HistoryCommandsTest {
       assertThat(deleted.err()).startsWith("rowan: Left out").contains("encrypted with aescbc");
       assertThat(deleted.status()).isZero();
     }
+  }
+
+  /** Runs a test against a server with a history. */
+  private void withServer(BiConsumer<ManagedChannel, String> test) throws Exception {
+    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+      URI url = server.clientUrl();
+      ManagedChannel channel =
+          Grpc.newChannelBuilder(
+                  url.getHost() + ":" + url.getPort(), InsecureChannelCredentials.create())
+              .build();
+      try {
+        test.accept(channel, "--endpoints=" + url);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void aNameThatFindsNothingGetsItsOwnReason() throws Exception {
+    withServer((channel, at) -> {
+      put(channel, "/tenant1/namespaces/shop", "{}");
+      put(channel, "/tenant1/deployments/shop/web", "kept");
+      String tenant = "--etcd-prefix=/tenant1";
+
+      assertThat(run("show", "deploy", "web", "-n", "shop", tenant, at).out()).isEqualTo("kept\n");
+      assertThat(run("show", "deploy/web", "-n", "shop", tenant, "--at=2", at).err())
+          .contains("did not exist then");
+      assertThat(run("show", "deploy/web", "-n", "shop", at).err())
+          .contains("add --etcd-prefix /tenant1/")
+          .doesNotContain("did not exist");
+      assertThat(run("show", "deplyo/web", "-n", "shop", tenant, at).err())
+          .contains("no Kubernetes resource \"deplyo\"")
+          .doesNotContain("did not exist");
+      assertThat(run("show", "deploy/web", tenant, at).err())
+          .contains("These have that name: /tenant1/deployments/shop/web");
+      assertThat(run("deleted", "-n", "shpo", tenant, at).err())
+          .contains("in namespace shpo", "no such namespace");
+    });
+  }
+
+  @Test
+  void undeleteWritesAndOverwritesOnlyOnRequest() throws Exception {
+    withServer((channel, at) -> {
+      put(channel, "/config/a", "one");
+      put(channel, "/config/b", "two");
+      delete(channel, "/config/a");
+      put(channel, "/config/b", "newer");
+      put(channel, "/config/c", "later");
+
+      Output plan = run("undelete", "/config/", "--at=3", at);
+      assertThat(plan.out())
+          .containsSubsequence("create", "/config/a", "skip", "/config/b", "--overwrite");
+      assertThat(plan.status()).isZero();
+      assertThat(run("show", "/config/a", at).status()).isOne();
+
+      assertThat(run("undelete", "/config/", "--at=3", "--write", at).status()).isOne();
+      assertThat(run("show", "/config/", at).out()).containsSubsequence("one", "newer", "later");
+
+      assertThat(run("undelete", "/config/", "--at=3", "--write", "--overwrite", at).status())
+          .isZero();
+      assertThat(run("show", "/config/", at).out()).containsSubsequence("one", "two", "later");
+    });
+  }
+
+  @Test
+  void undeleteKeepsALeaseAndDoesNotDropOneSilently() throws Exception {
+    withServer((channel, at) -> {
+      var leases = LeaseGrpc.newBlockingStub(channel);
+      var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+      var _ =
+          KVGrpc.newBlockingStub(channel)
+              .put(
+                  PutRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("lock"))
+                      .setLease(7)
+                      .build());
+      delete(channel, "lock");
+
+      assertThat(run("undelete", "lock", "--write", at).status()).isZero();
+      assertThat(run("show", "lock", "-o", "json", at).out()).contains("\"lease\":7");
+
+      var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
+      assertThat(run("undelete", "lock", "--write", at).out()).contains("its lease has ended");
+      assertThat(run("undelete", "lock", "--write", "--without-lease", at).status()).isZero();
+      assertThat(run("show", "lock", "-o", "json", at).out()).contains("\"lease\":0");
+    });
   }
 }

@@ -88,27 +88,7 @@ public record S3Server(ServerProcess process, int port, int tlsPort) implements 
   }
 
   private static Path program() {
-    Path folder =
-        Folders.cached(
-            Folders.CACHE,
-            "seaweedfs-" + VERSION,
-            empty -> {
-              String prefix = empty.resolve("env").toString();
-              Exec installed =
-                  Exec.run(
-                      "micromamba",
-                      "create",
-                      "-y",
-                      "-p",
-                      prefix,
-                      "-c",
-                      "conda-forge",
-                      "seaweedfs=" + VERSION);
-              if (installed.failed()) {
-                throw Required.missing("micromamba does not give SeaweedFS: " + installed.output());
-              }
-            });
-    return folder.resolve("env/bin/weed");
+    return CondaPackages.bin("seaweedfs-" + VERSION, "seaweedfs=" + VERSION).resolve("weed");
   }
 
   /** Sends a request for a path below the bucket, as {@link #ADMIN}. */

@@ -135,8 +135,12 @@ final class ManifestsIT {
   private static List<String> manifests(
       List<KubernetesObject> objects, Predicate<KubernetesObject> wanted) {
     Manifests manifests = new Manifests(true);
-    objects.stream().filter(wanted).forEach(manifests::add);
-    return manifests.documents().toList();
+    objects.stream().filter(wanted).forEach(each -> manifests.add(each, 0));
+    List<String> documents = new ArrayList<>();
+    manifests
+        .iterator()
+        .forEachRemaining(each -> documents.add(each.yaml().replaceAll("(?m)^# .*\n", "")));
+    return documents.stream().filter(yaml -> !yaml.isEmpty()).toList();
   }
 
   private static List<KubernetesObject> stored(Client client) {

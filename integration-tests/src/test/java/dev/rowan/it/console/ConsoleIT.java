@@ -14,6 +14,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -37,8 +38,7 @@ class ConsoleIT extends OpenConsole {
     browser.click("[aria-label='Parts of /registry/configmaps/']");
     browser.click("tr.part a[href*='configmaps/shop/']");
     awaitText("h1", "/registry/configmaps/shop/");
-    browser.click("tbody a");
-
+    browser.click("tbody .main a");
     awaitText("h1", "settings");
     awaitText("pre", "kind: ConfigMap", "colour: red");
   }
@@ -159,7 +159,7 @@ class ConsoleIT extends OpenConsole {
     var _ =
         browser.run(
             "document.getElementById('at-time').value = arguments[0]",
-            time.substring(0, "2026-12-24 04:45:52".length()).replace(' ', 'T'));
+            time.substring(0, "2026-12-24 04:45:52".length()));
     browser.click("dialog form button");
 
     awaitText("#past", "You see the past");
@@ -178,24 +178,38 @@ class ConsoleIT extends OpenConsole {
   @Test
   void aDeletedNamespaceComesBackAsManifests() throws Exception {
     String namespace = "/registry/namespaces/lost";
-    String settings = "/registry/configmaps/lost/settings";
-    shop.put(
-        namespace,
-        "{\"apiVersion\": \"v1\", \"kind\": \"Namespace\", \"metadata\": {\"name\": \"lost\"}}");
-    long written =
-        shop.put(
-            settings,
-            "{\"apiVersion\": \"v1\", \"kind\": \"ConfigMap\", \"metadata\": {\"name\": \"settings\","
-                + " \"namespace\": \"lost\"}, \"data\": {\"a\": \"kept\"}}");
-    shop.delete(settings);
+    String marked =
+        "{\"apiVersion\": \"v1\", \"kind\": \"Namespace\", \"metadata\": {\"name\": \"lost\"%s}}";
+    shop.put(namespace, marked.formatted(""));
+    for (String name : List.of("settings", "unwanted", "revoked")) {
+      shop.put(
+          "/registry/configmaps/lost/" + name,
+          """
+          {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "%s", "namespace": "lost"},
+           "data": {"a": "kept"}}
+          """
+              .formatted(name));
+    }
+    shop.delete("/registry/configmaps/lost/revoked");
+    shop.put(namespace, marked.formatted(", \"deletionTimestamp\": \"2026-12-18T03:10:00Z\""));
+    shop.delete("/registry/configmaps/lost/settings");
+    shop.delete("/registry/configmaps/lost/unwanted");
     shop.delete(namespace);
 
     open("deleted");
     awaitText("#summary", "newest first");
     browser.type("#namespace", "lost" + Browser.ENTER);
-    awaitText("#summary", "2 deletions");
+    awaitText("#summary", "4 deletions in 2 incidents");
+    awaitText("tbody", "namespace lost, 3 objects", "ConfigMap revoked in lost", "missing");
+    browser.click("a.before");
+    awaitText("#summary", "3 keys");
+    browser.run("history.back()");
+    browser.click(".incidents .button");
+    awaitText(".objects", "Namespace lost", "ConfigMap lost/settings", "ConfigMap lost/unwanted");
+    browser.click(".objects li:last-child input");
+    browser.click("#preview summary");
+    awaitText("#preview pre", "a: kept", "you left it out");
     browser.click("#save-manifests");
-
     awaitText(".notice.good", "2 objects", "Namespace, ConfigMap");
     String command = browser.text("#command");
     assertThat(command).startsWith("kubectl apply --server-side -f rowan-lost-");
@@ -203,12 +217,32 @@ class ConsoleIT extends OpenConsole {
     await().until(() -> Files.exists(file));
     assertThat(Files.readString(file))
         .containsSubsequence("kind: Namespace", "kind: ConfigMap")
-        .contains("name: lost", "a: kept");
+        .contains("name: lost", "a: kept")
+        .doesNotContain("name: unwanted", "name: revoked");
+  }
 
-    open("deleted?namespace=lost&at=" + (written + 1));
-    awaitText("#summary", "1 deletion");
-    browser.click("#save-manifests");
-    awaitText(".notice.good", "1 object in", "ConfigMap");
+  @Test
+  void changesSayWhatChangedAndHideLeases() {
+    shop.put("/registry/leases/shop/leader", "");
+    open("changes?namespace=shop");
+    awaitText("tbody", "Deployment", "replicas: 2 → 3");
+    assertThat(browser.text("tbody")).doesNotContain("leader");
+    browser.click("#noise");
+    awaitText("tbody", "leader");
+
+    browser.click(".bars button:last-child");
+    awaitText("#past", "You see the past");
+  }
+
+  @Test
+  void kindsAndNamesAreFoundAsPeopleTypeThem() {
+    open("keys?text=WEB");
+    awaitText("tbody", "Deployment", "shop", "web");
+
+    open("keys");
+    awaitText("#kind", "ConfigMap");
+    browser.type("#below", "cm" + Browser.ENTER);
+    awaitText("h1", "/registry/configmaps/");
   }
 
   @Test
@@ -219,9 +253,13 @@ class ConsoleIT extends OpenConsole {
 
     open("deleted?namespace=sealed");
     awaitText("#summary", "1 deletion");
-    browser.click("#save-manifests");
-
-    awaitText(".notice.bad", "Rowan cannot bring these objects back", "encrypted with aescbc");
+    browser.click(".incidents .button");
+    awaitText(
+        ".notice.bad",
+        "cannot bring back 1 object",
+        "encrypted with aescbc",
+        secret,
+        "rowan undelete");
   }
 
   @Test

@@ -92,14 +92,12 @@ class ConsoleLoginIT {
       awaitText(browser, "pre", "hello");
 
       browser.click("#views a[href^='#/keys']");
-      awaitText(browser, "[role=alert]", "permission denied");
-      browser.type("#below", "/config/public/" + Browser.ENTER);
       awaitText(browser, "tbody", "greeting");
       browser.click("#brand");
       await()
           .untilAsserted(() -> {
             browser.click("#refresh"); // the server may still count the keys
-            assertThat(browser.text("main")).contains("Enter keys that they allow");
+            assertThat(browser.text("main")).contains("Your keys", "/config/public/");
           });
 
       assertThat(

@@ -79,7 +79,32 @@ class ConsoleObjectIT extends OpenConsole {
     browser.click("#reveal");
 
     awaitText("pre", "password: b3BlbiBzZXNhbWU=");
+    awaitText("#decoded", "open sesame");
     assertThat(server.process().log()).contains("the values of secrets were asked for");
+  }
+
+  @Test
+  void theTimelineSaysWhoChangedWhatAndFoldsTheStatus() {
+    String key = "/registry/replicasets/shop/web-1";
+    String set =
+        """
+        {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "web-1", "namespace": "shop",
+          "ownerReferences": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
+          "managedFields": [{"manager": "helm", "time": "2026-12-18T03:10:%1$sZ"}]},
+         "spec": {"image": "1.%1$s"}, "status": {"ready": %2$d}}
+        """;
+    shop.put(key, set.formatted("20", 0));
+    for (int ready = 0; ready < 3; ready++) {
+      shop.put(key, set.formatted("30", ready));
+    }
+
+    open("key?key=" + key);
+    awaitText(".timeline", "2 changes of status", "image: 1.20 → 1.30, by helm");
+    browser.click("#tab-Difference");
+    awaitText("pre ins", "1.30");
+    browser.click("#tab-Value");
+    browser.click(".facts a");
+    awaitText("h1", "web Deployment in shop");
   }
 
   /** Each difference has both texts, and as many common lines as two texts can have. */

@@ -65,6 +65,7 @@ enum CallRule {
             "RoleGrantPermission",
             "RoleRevokePermission"));
     table(CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
+    table(USER, "rowanpb.History/", List.of("Activity"));
     // These services call KV, Lease and Watch with their caller's credentials.
     table(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
     table(

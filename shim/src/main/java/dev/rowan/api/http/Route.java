@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLSession;
@@ -46,6 +47,21 @@ record Route(
         && !head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
       return malformed("400 Bad Request: no Host header");
     }
+    Doorman doorman = site.doorman();
+    String admitted = doorman == null ? path : doorman.admit(path, headers);
+    return admitted == null
+        ? fixed(Objects.requireNonNull(doorman).answer(query), null)
+        : of(site, head, admitted, query, ctx);
+  }
+
+  private static Route of(
+      Site site,
+      HttpRequest head,
+      String asked,
+      Map<String, List<String>> query,
+      ChannelHandlerContext ctx) {
+    HttpHeaders headers = head.headers();
+    String path = asked;
     if (path.startsWith(BETA)) {
       path = Gateway.PREFIX + path.substring(BETA.length());
     }

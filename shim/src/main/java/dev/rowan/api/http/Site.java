@@ -12,13 +12,16 @@ public final class Site {
   private final @Nullable Gateway gateway;
   private final @Nullable Console console;
   private final @Nullable HttpOrigins access;
+  private final @Nullable Doorman doorman;
 
   private Site(
       Map<String, Page> pages,
       Page elsewhere,
       @Nullable Gateway gateway,
       @Nullable Console console,
-      @Nullable HttpOrigins access) {
+      @Nullable HttpOrigins access,
+      @Nullable Doorman doorman) {
+    this.doorman = doorman;
     this.pages = Map.copyOf(pages);
     this.elsewhere = elsewhere;
     this.gateway = gateway;
@@ -34,22 +37,31 @@ public final class Site {
    */
   public static Site forClients(
       Pages pages, @Nullable Gateway gateway, @Nullable Console console, HttpOrigins access) {
-    return new Site(pages.forClients(), NOT_FOUND, gateway, console, access);
+    return new Site(pages.forClients(), NOT_FOUND, gateway, console, access, null);
   }
 
   /** The site of --listen-metrics-urls. */
   public static Site forMetrics(Pages pages) {
-    return new Site(pages.forMetrics(), NOT_FOUND, null, null, null);
+    return new Site(pages.forMetrics(), NOT_FOUND, null, null, null, null);
   }
 
   /** The site of the client URLs until the store is loaded. */
   public static Site forClients(StartPages pages, HttpOrigins access) {
-    return new Site(pages.all(), pages::notYet, null, null, access);
+    return new Site(pages.all(), pages::notYet, null, null, access, null);
   }
 
   /** The site of --listen-metrics-urls until the store is loaded. */
   public static Site forMetrics(StartPages pages) {
-    return new Site(pages.all(), NOT_FOUND, null, null, null);
+    return new Site(pages.all(), NOT_FOUND, null, null, null, null);
+  }
+
+  /** The site of {@code rowan console}. */
+  static Site behind(Doorman doorman, Gateway gateway, HttpOrigins access) {
+    return new Site(Map.of(), NOT_FOUND, gateway, new Console(), access, doorman);
+  }
+
+  @Nullable Doorman doorman() {
+    return doorman;
   }
 
   @Nullable Gateway gateway() {

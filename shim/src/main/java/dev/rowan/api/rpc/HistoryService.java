@@ -10,6 +10,8 @@ import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
@@ -75,7 +77,27 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     Asked asked =
         new Asked(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
-    read(asked, () -> history.changes(request).setHeader(header()).build(), reply);
+    Credentials credentials = Credentials.current();
+    read(
+        asked,
+        () ->
+            history
+                .changes(request, authenticator.readablePrefixes(credentials))
+                .setHeader(header())
+                .build(),
+        reply);
+  }
+
+  /** Needs no permission for keys: the header of every response has the revision. */
+  @Override
+  public void activity(
+      HistoryActivityRequest request, StreamObserver<HistoryActivityResponse> reply) {
+    whenCurrent(
+        () ->
+            readers.run(
+                timed -> timed.onNext(history.activity(request).setHeader(header()).build()),
+                reply),
+        reply);
   }
 
   @Override

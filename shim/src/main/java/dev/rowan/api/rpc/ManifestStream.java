@@ -116,10 +116,10 @@ final class ManifestStream {
   }
 
   private void send(ManifestFile left, ReadPermit granted) {
-    String yaml = left.nextPart();
+    HistoryManifestsResponse part = left.nextPart();
     granted.confirm();
-    if (!yaml.isEmpty()) {
-      call.onNext(HistoryManifestsResponse.newBuilder().setYaml(yaml).build());
+    if (!part.equals(HistoryManifestsResponse.getDefaultInstance())) {
+      call.onNext(part);
     }
     if (left.isComplete()) {
       end();

@@ -36,16 +36,18 @@ public final class Export {
 
   private Export() {}
 
+  /** The size of an exported file, its newest revision, and the number of keys at that revision. */
+  public record Report(long bytes, long revision, long keys) {}
+
   /**
    * Exports a store. Only the file's owner can read it. It gets its name when it is complete.
    *
    * @param file must not exist yet
    * @param at exports the store as it was then, without earlier revisions; null for all of them
-   * @return the file's size in bytes
    * @throws CommandException if there is no store, the file exists, or anything fails; no file is
    *     left then
    */
-  public static long write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
+  public static Report write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
       throws CommandException {
     Path folder = folderOfNew(file);
     try (StoppedStore store =
@@ -55,7 +57,10 @@ public final class Export {
       KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
       Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
       var content = new Content(log.head().clusterId(), log.size().bytesInUse(), view, scan);
-      return write(content, file, row -> progress.at(row.revision(), view.revision()));
+      long bytes = write(content, file, row -> progress.at(row.revision(), view.revision()));
+      long[] keys = {0};
+      view.forEachAt(new byte[0], null, view.revision(), (_, _) -> ++keys[0] > 0);
+      return new Report(bytes, view.revision(), keys[0]);
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {

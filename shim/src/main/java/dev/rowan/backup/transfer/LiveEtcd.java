@@ -56,7 +56,7 @@ public final class LiveEtcd implements AutoCloseable {
   private final ManagedChannel connection;
 
   /** Sends the user's token with each call, if there is a user. */
-  private Channel channel;
+  private volatile Channel channel;
 
   private LiveEtcd(LiveSource source, ManagedChannel connection, Channel channel) {
     this.source = source;
@@ -116,6 +116,11 @@ public final class LiveEtcd implements AutoCloseable {
     headers.put(TOKEN, token);
     return ClientInterceptors.intercept(
         connection, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** The channel with the newest token. Any thread may call this method. */
+  public Channel channel() {
+    return channel;
   }
 
   /** Whether the server answers soon. */

@@ -1,6 +1,7 @@
 package dev.rowan.base.etcd;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.KeyFilter;
 
 /** Chooses keys of a range by what they contain, or by the namespace of Kubernetes. Immutable. */
 public final class KeySelection {
@@ -13,36 +14,63 @@ public final class KeySelection {
   private final byte[] containing;
   private final byte[] namespace;
 
-  /**
-   * Creates a filter. An empty parameter leaves out no key.
-   *
-   * @param containing bytes that a key must contain
-   * @param namespace the namespace to which an object must belong, or which it must be
-   */
-  public KeySelection(ByteString containing, String namespace) {
-    this.containing = containing.toByteArray();
-    this.namespace = ByteString.copyFromUtf8(namespace).toByteArray();
+  private final boolean ignoreCase;
+  private final byte[][] withoutPrefixes;
+
+  /** Creates a filter. An empty field leaves out no key. */
+  public KeySelection(KeyFilter filter) {
+    this.containing = filter.getContaining().toByteArray();
+    this.namespace = filter.getNamespaceBytes().toByteArray();
+    this.ignoreCase = filter.getIgnoreCase();
+    for (int i = 0; ignoreCase && i < containing.length; i++) {
+      containing[i] = lower(containing[i]);
+    }
+    this.withoutPrefixes =
+        filter.getWithoutPrefixesList().stream()
+            .map(ByteString::toByteArray)
+            .toArray(byte[][]::new);
   }
 
   /** Bytes that every key that passes contains. A database can search for them. */
   public ByteString required() {
-    return containing.length >= namespace.length
-        ? ByteString.copyFrom(containing)
+    if (!ignoreCase && containing.length >= namespace.length) {
+      return ByteString.copyFrom(containing);
+    }
+    return namespace.length == 0
+        ? ByteString.EMPTY
         : ByteString.copyFromUtf8("/").concat(ByteString.copyFrom(namespace));
   }
 
   /** Whether a key passes. */
   public boolean passes(byte[] key) {
+    for (byte[] prefix : withoutPrefixes) {
+      if (key.length >= prefix.length && isAt(key, 0, prefix)) {
+        return false;
+      }
+    }
     return contains(key) && (namespace.length == 0 || isInNamespace(key));
   }
 
   private boolean contains(byte[] key) {
     for (int at = 0; at + containing.length <= key.length; at++) {
-      if (isAt(key, at, containing)) {
+      if (ignoreCase ? isAtInAnyCase(key, at) : isAt(key, at, containing)) {
         return true;
       }
     }
     return false;
+  }
+
+  private boolean isAtInAnyCase(byte[] key, int at) {
+    for (int i = containing.length - 1; i >= 0; i--) {
+      if (lower(key[at + i]) != containing[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static byte lower(byte letter) {
+    return letter >= 'A' && letter <= 'Z' ? (byte) (letter + ('a' - 'A')) : letter;
   }
 
   /** The namespace stands before the last slash, as in /registry/services/specs/default/web. */

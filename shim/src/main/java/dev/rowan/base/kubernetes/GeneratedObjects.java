@@ -1,18 +1,19 @@
 package dev.rowan.base.kubernetes;
 
 import com.google.gson.JsonObject;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognises objects that Kubernetes generates, and objects that are only records or requests.
  * Applying them again is useless, rejected or harmful.
  */
 final class GeneratedObjects {
-  private static final Set<String> KINDS =
+  private static final Set<String> RECORDS =
       Set.of(
-          // Events, leases, and the reports of nodes and drivers.
           "Event",
-          "Lease",
+          // The reports of nodes and drivers.
           "LeaseCandidate",
           "CSINode",
           "CSIStorageCapacity",
@@ -21,8 +22,10 @@ final class GeneratedObjects {
           "VolumeAttachment",
           // Addresses that kube-apiserver has given to Services.
           "IPAddress",
-          "RangeAllocation",
-          // Requests, which would run again.
+          "RangeAllocation");
+
+  private static final Set<String> REQUESTS =
+      Set.of(
           "CertificateSigningRequest",
           "Eviction",
           "EvictionRequest",
@@ -30,34 +33,68 @@ final class GeneratedObjects {
           "ResourcePoolStatusRequest",
           "StorageVersionMigration");
 
+  /** The kinds that each of Kubernetes' own controllers creates. */
+  private static final Map<String, Set<String>> CREATED_BY =
+      Map.of(
+          "Deployment", Set.of("ReplicaSet"),
+          "ReplicaSet", Set.of("Pod"),
+          "ReplicationController", Set.of("Pod"),
+          "StatefulSet", Set.of("Pod", "ControllerRevision"),
+          "DaemonSet", Set.of("Pod", "ControllerRevision"),
+          "CronJob", Set.of("Job"),
+          "Job", Set.of("Pod"));
+
   private static final Set<String> CONFIG_MAPS =
       Set.of(
           "kube-root-ca.crt",
           "extension-apiserver-authentication",
           "kube-apiserver-legacy-service-account-token-tracking");
 
-  private static final String LEADER = "control-plane.alpha.kubernetes.io/leader";
-
   private GeneratedObjects() {}
 
-  static boolean contains(KubernetesObject object, JsonObject tree) {
+  /**
+   * Whether the object's controller is one of Kubernetes' own, and creates such objects. Other
+   * controllers may only have adopted an object that a person wrote.
+   */
+  static boolean hasOwnController(KubernetesObject object) {
+    Metadata.Owner controller = object.controller();
+    return Owners.OWN_GROUPS.contains(controller.group())
+        && Owners.OWN_GROUPS.contains(object.group())
+        && CREATED_BY.getOrDefault(controller.kind(), Set.of()).contains(object.kind());
+  }
+
+  /** Why an object can't be applied, whatever else exists; null if it can. */
+  static @Nullable Omission omission(KubernetesObject object, JsonObject tree) {
     if (!object.isBuiltIn()) {
-      return false;
+      return null;
     }
+    String kind = object.kind();
     // kube-apiserver keeps records of its own as Endpoints without a name.
-    if (KINDS.contains(object.kind()) || object.name().isEmpty()) {
-      return true;
+    if (RECORDS.contains(kind) || object.name().isEmpty()) {
+      return Omission.RECORD;
     }
+    if (REQUESTS.contains(kind)) {
+      return Omission.REQUEST;
+    }
+    if (isRecreated(object, tree)) {
+      return Omission.RECREATED;
+    }
+    if (kind.equals("Pod") && hasEnded(tree)) {
+      return Omission.FINISHED;
+    }
+    return kind.equals("PersistentVolume") && isWithoutDisk(tree) ? Omission.WITHOUT_DISK : null;
+  }
+
+  private static boolean isRecreated(KubernetesObject object, JsonObject tree) {
     JsonObject labels = Json.object(tree, "metadata", "labels");
     JsonObject annotations = Json.object(tree, "metadata", "annotations");
     return switch (object.kind()) {
-      case "ConfigMap" -> CONFIG_MAPS.contains(object.name()) || annotations.has(LEADER);
+      case "ConfigMap" -> CONFIG_MAPS.contains(object.name());
       case "ServiceAccount" -> isPlainDefault(object, tree, labels, annotations);
-      case "Secret" -> isTokenOfAccount(object, tree, annotations);
+      case "Lease" -> Set.of("kube-node-lease", "kube-system").contains(object.namespace());
       case "Service" -> isOfApiserver(object);
       case "Endpoints" ->
           isOfApiserver(object)
-              || annotations.has(LEADER)
               || annotations.has("endpoints.kubernetes.io/last-change-trigger-time")
               || labels.has("endpoints.kubernetes.io/managed-by");
       case "EndpointSlice" ->
@@ -67,8 +104,8 @@ final class GeneratedObjects {
       // Generated for one pod. A pod doesn't start unless it owns the claim of its ephemeral
       // volume.
       case "PersistentVolumeClaim", "ResourceClaim" -> object.controller().kind().equals("Pod");
-      case "PersistentVolume" -> isWithoutDisk(tree);
-      case "Pod" -> annotations.has("kubernetes.io/config.mirror") || hasEnded(tree);
+
+      case "Pod" -> annotations.has("kubernetes.io/config.mirror");
       case "APIService" -> labels.has("kube-aggregator.kubernetes.io/automanaged");
       case "FlowSchema", "PriorityLevelConfiguration" ->
           Json.text(annotations, "apf.kubernetes.io/autoupdate-spec").equals("true");
@@ -87,16 +124,9 @@ final class GeneratedObjects {
     return account.name().equals("default")
         && labels.isEmpty()
         && annotations.isEmpty()
+        && !tree.has("secrets")
         && !tree.has("imagePullSecrets")
         && !tree.has("automountServiceAccountToken");
-  }
-
-  /** Whether Kubernetes before 1.24 generated this token Secret, such as default-token-x7k2p. */
-  private static boolean isTokenOfAccount(
-      KubernetesObject secret, JsonObject tree, JsonObject annotations) {
-    String account = Json.text(annotations, "kubernetes.io/service-account.name");
-    return Json.text(tree, "type").equals(ServerFields.ACCOUNT_TOKEN)
-        && ServerFields.isTokenName(secret.name(), account);
   }
 
   /** The disk of such a volume is deleted with it. */

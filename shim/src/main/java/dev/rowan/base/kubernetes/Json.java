@@ -22,7 +22,8 @@ final class Json {
   private static final int SKIPPED_DEPTH_MAX = 10_000;
 
   private static final Set<String> TYPE = Set.of("apiVersion", "kind");
-  private static final Set<String> IDENTITY = Set.of("name", "namespace", "uid", "ownerReferences");
+  private static final Set<String> IDENTITY =
+      Set.of("name", "namespace", "uid", "ownerReferences", "deletionTimestamp");
 
   private Json() {}
 

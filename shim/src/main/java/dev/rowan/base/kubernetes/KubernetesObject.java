@@ -222,10 +222,14 @@ public final class KubernetesObject {
     }
   }
 
-  /** Names the object in a comment. The key stands in for a name that can't be decoded. */
-  String title() {
-    String place = namespace().isEmpty() ? name() : namespace() + "/" + name();
-    return apiVersion + " " + kind + " " + (name().isEmpty() ? Undecoded.name(key) : place);
+  /** Empty if it isn't known. */
+  ByteString key() {
+    return key;
+  }
+
+  /** Whether somebody has deleted the object, and Kubernetes hasn't removed it yet. */
+  public boolean isTerminating() {
+    return metadata.terminating();
   }
 
   /** Bytes of the value that is held. */
@@ -239,7 +243,7 @@ public final class KubernetesObject {
   }
 
   /** The object that controls this one. Its texts are empty if there is none. */
-  Metadata.Controller controller() {
+  Metadata.Owner controller() {
     return metadata.controller();
   }
 
@@ -273,16 +277,30 @@ public final class KubernetesObject {
    * @throws LimitException if it is beyond a limit
    */
   JsonObject decode() throws IOException {
-    JsonObject tree =
-        switch (format) {
-          case ENCRYPTED -> throw new IOException("the object is encrypted");
-          case PROTOBUF -> treeOfProtobuf();
-          case JSON -> treeOfJson();
-          case YAML -> YamlReader.read(content, new JsonObject());
-        };
+    JsonObject tree = storedTree();
     Json.object(tree, "metadata").remove("managedFields");
     ServedVersion.convert(tree);
     return tree;
+  }
+
+  /** Who has set which fields. Empty if the object doesn't say, or can't be decoded. */
+  ManagedFields managers() {
+    try {
+      return format == Format.PROTOBUF
+          ? ManagedFields.ofProtobuf(content)
+          : ManagedFields.of(storedTree());
+    } catch (IOException | LimitException e) {
+      return ManagedFields.NONE;
+    }
+  }
+
+  private JsonObject storedTree() throws IOException {
+    return switch (format) {
+      case ENCRYPTED -> throw new IOException("the object is encrypted");
+      case PROTOBUF -> treeOfProtobuf();
+      case JSON -> treeOfJson();
+      case YAML -> YamlReader.read(content, new JsonObject());
+    };
   }
 
   private JsonObject treeOfJson() throws IOException {

@@ -1,8 +1,12 @@
 package dev.rowan.base.kubernetes;
 
 import java.util.List;
+import java.util.regex.Pattern;
 
-/** The order in which objects are applied: each after the objects that it refers to. */
+/**
+ * The order in which objects are applied: each after the objects that it refers to, and before
+ * those that could refuse it. An object may be older than a limit or a policy that forbids it.
+ */
 final class ManifestOrder {
   private static final List<String> FIRST =
       List.of(
@@ -21,8 +25,6 @@ final class ManifestOrder {
           "ClusterRoleBinding",
           "Role",
           "RoleBinding",
-          "LimitRange",
-          "ResourceQuota",
           "ConfigMap",
           "Secret",
           "PersistentVolume",
@@ -35,12 +37,13 @@ final class ManifestOrder {
           "CompositePodGroup",
           "PodGroup",
           "PodDisruptionBudget",
+          "Pod",
+          "LimitRange",
           "DaemonSet",
           "StatefulSet",
           "Deployment",
           "ReplicaSet",
           "ReplicationController",
-          "Pod",
           "Job",
           "CronJob",
           "HorizontalPodAutoscaler");
@@ -48,6 +51,9 @@ final class ManifestOrder {
   /** These kinds may reject or change later objects, or need a running workload. */
   private static final List<String> LAST =
       List.of(
+          "LimitRange",
+          "ResourceQuota",
+          "Namespace",
           "APIService",
           "MutatingAdmissionPolicy",
           "ValidatingAdmissionPolicy",
@@ -56,15 +62,23 @@ final class ManifestOrder {
           "MutatingWebhookConfiguration",
           "ValidatingWebhookConfiguration");
 
+  /** The groups of admission policies that are custom resources. */
+  private static final Pattern POLICIES =
+      Pattern.compile("(.+\\.)?(kyverno\\.io|gatekeeper\\.sh|kubewarden\\.io|jspolicy\\.com)");
+
   private ManifestOrder() {}
 
   /** Custom resources and unlisted kinds rank between the two lists. */
   static int rank(KubernetesObject object) {
     if (!object.isBuiltIn()) {
-      return FIRST.size();
+      return FIRST.size() + (POLICIES.matcher(object.group()).matches() ? 1 + LAST.size() : 0);
     }
-    int last = LAST.indexOf(object.kind());
     int first = FIRST.indexOf(object.kind());
-    return last >= 0 ? FIRST.size() + 1 + last : first >= 0 ? first : FIRST.size();
+    return first >= 0 ? first : LAST.contains(object.kind()) ? closedRank(object) : FIRST.size();
+  }
+
+  /** The rank at which a {@link Gates gate} closes. */
+  static int closedRank(KubernetesObject object) {
+    return FIRST.size() + 1 + LAST.indexOf(object.kind());
   }
 }

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,11 @@ final class MessageTypes {
   static @Nullable MessageType of(String apiVersion, String kind) {
     Integer number = Loaded.TYPES.kinds.get(apiVersion + " " + kind);
     return number == null ? null : message(number);
+  }
+
+  /** All kinds, each as "apiVersion kind". */
+  static Set<String> kinds() {
+    return Collections.unmodifiableSet(Loaded.TYPES.kinds.keySet());
   }
 
   /** The metadata of every object. */

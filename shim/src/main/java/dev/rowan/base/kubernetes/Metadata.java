@@ -7,14 +7,23 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /** The identity of an object and of its controller. Missing fields are empty. */
-record Metadata(String namespace, String name, String uid, Controller controller) {
-  static final Metadata NONE = new Metadata("", "", "", new Controller("", "", ""));
+record Metadata(String namespace, String name, String uid, Owner controller, boolean terminating) {
+  static final Metadata NONE = of(new JsonObject());
 
   /** Characters. Kubernetes' names have up to 253. */
   private static final int NAME_CHARS_MAX = 512;
 
-  /** The owner that creates an object, and recreates it after a deletion. */
-  record Controller(String kind, String name, String uid) {}
+  /** A reference to an owner. The controller is the owner that looks after the object. */
+  record Owner(String group, String kind, String name, String uid) {
+    static Owner of(JsonObject reference) {
+      String version = Metadata.name(reference, "apiVersion");
+      return new Owner(
+          version.substring(0, Math.max(0, version.indexOf('/'))),
+          Metadata.name(reference, "kind"),
+          Metadata.name(reference, "name"),
+          Metadata.name(reference, "uid"));
+    }
+  }
 
   static Metadata of(JsonObject metadata) {
     JsonObject controller = new JsonObject();
@@ -27,8 +36,8 @@ record Metadata(String namespace, String name, String uid, Controller controller
         name(metadata, "namespace"),
         name(metadata, "name"),
         name(metadata, "uid"),
-        new Controller(
-            name(controller, "kind"), name(controller, "name"), name(controller, "uid")));
+        Owner.of(controller),
+        !Json.text(metadata, "deletionTimestamp").isEmpty());
   }
 
   /** Reads a name, and truncates it so that it may stay in memory and in comments. */

@@ -5,33 +5,32 @@ import com.google.gson.JsonObject;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Removes the fields that kube-apiserver and the scheduler add to a pod that has no controller. */
 final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
   /**
-   * The pod's node may no longer exist. kube-apiserver rejects ephemeral containers, and values
-   * that no longer match the pod's classes.
+   * kube-apiserver rejects ephemeral containers, and values that no longer match the pod's classes.
    */
   private static final Set<String> FIELDS =
-      Set.of(
-          "ephemeralContainers",
-          "nodeName",
-          "overhead",
-          "preemptionPolicy",
-          "priority",
-          "serviceAccount");
+      Set.of("ephemeralContainers", "overhead", "preemptionPolicy", "priority", "serviceAccount");
 
   private PodFields() {}
 
-  static void remove(JsonObject spec) {
+  static void remove(JsonObject spec, ManagedFields managers, Consumer<String> changes) {
+    if (!managers.mayBeChosen("nodeName") && spec.remove("nodeName") != null) {
+      changes.accept("It is scheduled again, perhaps on another node.");
+    }
+    if (spec.has("ephemeralContainers")) {
+      changes.accept("It comes back without its ephemeral containers.");
+    }
     spec.keySet().removeAll(FIELDS);
-    String account = Json.text(spec, "serviceAccountName");
     Set<String> tokens = new HashSet<>();
     for (JsonObject volume : Json.objects(spec, "volumes")) {
       String name = Json.text(volume, "name");
-      if (name.startsWith("kube-api-access-") || ServerFields.isTokenName(name, account)) {
+      if (name.startsWith("kube-api-access-")) {
         tokens.add(name);
       }
     }

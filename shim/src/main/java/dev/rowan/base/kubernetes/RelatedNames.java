@@ -8,18 +8,21 @@ import java.util.Set;
 public final class RelatedNames {
   private RelatedNames() {}
 
-  /** The names of an object's owners, and of the Service that Endpoints belong to. */
+  /** The names of an object's owners, of the Service of Endpoints, and of a claim's volume. */
   public static Set<String> of(KubernetesObject object) {
     Set<String> names = new HashSet<>();
     JsonObject tree = object.tree();
     if (tree != null) {
-      for (JsonObject owner : Json.objects(Json.object(tree, "metadata"), "ownerReferences")) {
+      for (JsonObject owner : Owners.references(tree)) {
         names.add(Metadata.name(owner, "name"));
       }
       if (object.is("", "Endpoints")) {
         names.add(object.name());
+      } else if (object.is("", "PersistentVolumeClaim")) {
+        names.add(Metadata.name(Json.object(tree, "spec"), "volumeName"));
       }
     }
+    names.remove("");
     return names;
   }
 }

@@ -3,23 +3,27 @@ package dev.rowan.base.kubernetes;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import java.util.Collections;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
  * Removes the fields that kube-apiserver and controllers set. They may reject an object that has
- * these fields.
+ * these fields. Fields that a client chose stay. Not thread-safe.
  */
 final class ServerFields {
-  static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
+  private static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
+
+  /** Copies of the applied object. kubectl would overwrite its own with the whole manifest. */
+  private static final Set<String> LAST_APPLIED =
+      Set.of("kubectl.kubernetes.io/last-applied-configuration", "objectset.rio.cattle.io/applied");
 
   private static final Set<String> METADATA =
       Set.of("name", "namespace", "labels", "annotations", "finalizers", "ownerReferences");
 
   private static final Set<String> ANNOTATIONS =
       Set.of(
-          "kubectl.kubernetes.io/last-applied-configuration",
-          "objectset.rio.cattle.io/applied",
           "autoscaling.alpha.kubernetes.io/conditions",
           "autoscaling.alpha.kubernetes.io/current-metrics",
           "batch.kubernetes.io/cronjob-scheduled-timestamp",
@@ -39,12 +43,11 @@ final class ServerFields {
           "volume.kubernetes.io/storage-provisioner",
           "volume.kubernetes.io/storage-resizer");
 
-  private static final Set<String> JOB_LABELS =
-      Set.of(
-          "controller-uid",
-          "job-name",
-          "batch.kubernetes.io/controller-uid",
-          "batch.kubernetes.io/job-name");
+  private static final Set<String> JOB_UIDS =
+      Set.of("controller-uid", "batch.kubernetes.io/controller-uid");
+  private static final Set<String> JOB_NAMES = Set.of("job-name", "batch.kubernetes.io/job-name");
+
+  private static final String ROLLOUT = "deployment.kubernetes.io/revision";
 
   /**
    * Kubernetes' own finalizers, which it adds again. Other finalizers stay: a user may have set
@@ -53,32 +56,66 @@ final class ServerFields {
   private static final Pattern FINALIZER =
       Pattern.compile("foregroundDeletion|orphan|([^/]+\\.)?(kubernetes|k8s)\\.io(/.*)?");
 
-  private ServerFields() {}
+  private final KubernetesObject object;
+  private final JsonObject tree;
+  private final ManagedFields managers;
+  private final Consumer<String> changes;
 
-  static void remove(KubernetesObject object, JsonObject tree) {
-    if (object.is("batch", "Job") && hasEnded(tree)) {
-      // The Job is restored, but must not run again by itself.
-      Json.object(tree, "spec").addProperty("suspend", true);
+  /**
+   * Prepares to change a tree.
+   *
+   * @param changes receives a sentence for each change that a user could notice
+   */
+  ServerFields(
+      KubernetesObject object, JsonObject tree, ManagedFields managers, Consumer<String> changes) {
+    this.object = object;
+    this.tree = tree;
+    this.managers = managers;
+    this.changes = changes;
+  }
+
+  /** Prepares the manifest of an object that must be created. */
+  void remove() {
+    JsonObject spec = Json.object(tree, "spec");
+    if (object.is("batch", "Job") && hasEnded(tree) && !Json.text(spec, "suspend").equals("true")) {
+      spec.addProperty("suspend", true);
+      changes.accept("It had finished. It comes back suspended, so that it doesn't run again.");
     }
-    tree.remove("status");
+    if (!object.isBuiltIn() && managers.hasStatusWriter()) {
+      changes.accept("It comes back without its status, which only its operator can write.");
+    }
+    removeState();
     JsonObject metadata = Json.object(tree, "metadata");
-    metadata.keySet().retainAll(METADATA);
+    if (!Collections.disjoint(Json.object(metadata, "annotations").keySet(), LAST_APPLIED)) {
+      changes.accept("It lacks its last-applied annotation. The next apply writes a new one.");
+    }
+    if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
+      changes.accept("Its rollout history starts again.");
+    }
+    removeAll(metadata, "annotations", LAST_APPLIED);
     removeAll(metadata, "annotations", ANNOTATIONS);
     removeFinalizers(metadata);
     if (object.isBuiltIn()) {
-      removeOfKind(object.kind(), tree, Json.object(tree, "spec"), metadata);
+      removeOfKind(spec, metadata);
     }
   }
 
-  private static void removeOfKind(
-      String kind, JsonObject tree, JsonObject spec, JsonObject metadata) {
-    switch (kind) {
+  /** Removes only the fields that no manifest may have. A status without a subresource is data. */
+  void removeState() {
+    if (object.isBuiltIn() || managers.hasStatusWriter()) {
+      tree.remove("status");
+    }
+    Json.object(tree, "metadata").keySet().retainAll(METADATA);
+  }
+
+  private void removeOfKind(JsonObject spec, JsonObject metadata) {
+    switch (object.kind()) {
       case "Namespace" -> {
         tree.remove("spec");
         removeAll(metadata, "labels", Set.of("kubernetes.io/metadata.name"));
       }
       case "Service" -> removeAddresses(spec, Json.object(metadata, "labels"));
-      case "Pod" -> PodFields.remove(spec);
+      case "Pod" -> PodFields.remove(spec, managers, changes);
       case "Job" -> removeJobFields(spec, metadata);
       case "StatefulSet" -> {
         for (JsonObject claim : Json.objects(spec, "volumeClaimTemplates")) {
@@ -88,10 +125,11 @@ final class ServerFields {
       case "PersistentVolume" ->
           Json.object(spec, "claimRef").keySet().removeAll(Set.of("uid", "resourceVersion"));
       case "Node" -> removeTaints(spec);
-      case "ServiceAccount" -> removeTokens(tree, Json.text(metadata, "name"));
+
       case "Secret" -> {
         if (Json.text(tree, "type").equals(ACCOUNT_TOKEN)) {
-          tree.remove("data"); // A controller fills it with a new token.
+          tree.remove("data");
+          changes.accept("It gets a new token. The old one is no longer valid.");
         }
       }
       case "ClusterRole" -> {
@@ -129,17 +167,19 @@ final class ServerFields {
   }
 
   /**
-   * Removes the addresses, because another Service may have them by now. Node ports stay, because
-   * clients know them. The address of the cluster's DNS stays too, because kubelets write it into
-   * each pod.
+   * Removes the addresses that kube-apiserver has assigned, because another Service may have them
+   * by now. Node ports stay, because clients know them. The address of the cluster's DNS stays too,
+   * because kubelets write it into each pod.
    */
-  private static void removeAddresses(JsonObject service, JsonObject labels) {
-    service.remove("healthCheckNodePort");
-    if (!Json.text(labels, "kubernetes.io/cluster-service").equals("true")) {
-      if (!Json.text(service, "clusterIP").equals("None")) {
-        service.remove("clusterIP");
-      }
+  private void removeAddresses(JsonObject service, JsonObject labels) {
+    boolean fixed =
+        managers.mayBeChosen("clusterIP")
+            || managers.mayBeChosen("clusterIPs")
+            || Json.text(labels, "kubernetes.io/cluster-service").equals("true")
+            || Json.text(service, "clusterIP").equals("None");
+    if (!fixed && service.remove("clusterIP") != null) {
       service.remove("clusterIPs");
+      changes.accept("It gets a new cluster IP, because nobody had chosen the old one.");
     }
   }
 
@@ -150,12 +190,20 @@ final class ServerFields {
                 && Json.text(condition, "status").equals("True"));
   }
 
-  /** The selector names the Job's uid. */
+  /**
+   * The selector and some labels name the Job's uid. A Job without labels gets those of its
+   * template again.
+   */
   private static void removeJobFields(JsonObject spec, JsonObject metadata) {
     if (!Json.text(spec, "manualSelector").equals("true")) {
+      JsonObject template = Json.object(spec, "template", "metadata");
+      if (Json.object(metadata, "labels").equals(Json.object(template, "labels"))) {
+        metadata.remove("labels");
+      }
       spec.remove("selector");
-      removeAll(Json.object(spec, "template", "metadata"), "labels", JOB_LABELS);
-      removeAll(metadata, "labels", JOB_LABELS);
+      removeAll(template, "labels", JOB_UIDS);
+      removeAll(template, "labels", JOB_NAMES);
+      removeAll(metadata, "labels", JOB_UIDS);
     }
   }
 
@@ -171,24 +219,5 @@ final class ServerFields {
     if (!kept.isEmpty()) {
       node.add("taints", kept);
     }
-  }
-
-  private static void removeTokens(JsonObject account, String name) {
-    JsonArray kept = new JsonArray();
-    for (JsonObject secret : Json.objects(account, "secrets")) {
-      if (!isTokenName(Json.text(secret, "name"), name)) {
-        kept.add(secret);
-      }
-    }
-    account.remove("secrets");
-    if (!kept.isEmpty()) {
-      account.add("secrets", kept);
-    }
-  }
-
-  /** Whether a Secret has the name that a controller gives to an account's token. */
-  static boolean isTokenName(String secret, String account) {
-    return secret.length() == account.length() + "-token-".length() + 5
-        && secret.startsWith(account + "-token-");
   }
 }

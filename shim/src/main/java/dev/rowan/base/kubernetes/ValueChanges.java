@@ -1,12 +1,10 @@
-package dev.rowan.cli.inspect;
+package dev.rowan.base.kubernetes;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.rowan.base.kubernetes.LimitException;
-import dev.rowan.base.kubernetes.Trees;
-import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.proto.rowanpb.Difference;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * metadata.labels.tier: removed, was front
  * </pre>
  */
-final class ValueChanges {
+public final class ValueChanges {
   /** Characters of a value that are shown. */
   private static final int TEXT_MAX = 60;
 
@@ -39,30 +37,53 @@ final class ValueChanges {
   /** The steps to the field that is visited, such as ".spec" and "[web]". */
   private final List<String> path = new ArrayList<>();
 
-  private final List<String> changes = new ArrayList<>();
+  private final List<Difference> changes = new ArrayList<>();
   private int count;
 
   private ValueChanges() {}
 
   /** Describes each difference in one text. The texts are not escaped. */
-  static List<String> between(String before, String after) {
+  public static List<String> between(String before, String after) {
     if (before.equals(after)) {
       return List.of();
     }
-    ValueChanges found = new ValueChanges();
+    ValueChanges found;
     try {
-      found.compare(fields(before), fields(after));
+      found = of(fields(before), fields(after));
     } catch (LimitException e) {
       return List.of("compared as text, because " + e.getMessage(), firstDifference(before, after));
     }
-    if (!Undecoded.comments(before).equals(Undecoded.comments(after))) {
-      found.changes.add("fields that Rowan can't decode differ; rowan show prints their bytes");
+    List<String> texts = new ArrayList<>();
+    for (Difference each : found.changes) {
+      texts.add((each.getPath().isEmpty() ? "" : each.getPath() + ": ") + each.getText());
     }
-    return found.changes;
+    if (found.count > SHOWN_MAX) {
+      texts.add("and " + (found.count - SHOWN_MAX) + " more");
+    }
+    if (!Undecoded.comments(before).equals(Undecoded.comments(after))) {
+      texts.add("fields that Rowan can't decode differ; rowan show prints their bytes");
+    }
+    return texts;
+  }
+
+  static ValueChanges of(JsonElement before, JsonElement after) {
+    ValueChanges found = new ValueChanges();
+    found.compare(before, after);
+    return found;
+  }
+
+  /** The first differences. */
+  List<Difference> first() {
+    return changes;
+  }
+
+  /** The number of all differences. */
+  int count() {
+    return count;
   }
 
   /** A value that isn't a mapping is a single field. */
-  private static JsonElement fields(String text) {
+  static JsonElement fields(String text) {
     JsonObject tree = Trees.of(text);
     return tree == null ? new JsonPrimitive(text) : tree;
   }
@@ -94,9 +115,6 @@ final class ValueChanges {
             add(() -> "removed, was " + shown(value));
           }
         });
-    if (count > SHOWN_MAX) {
-      changes.add("and " + (count - SHOWN_MAX) + " more");
-    }
   }
 
   /** Visits each value of a tree, together with the other tree's value at the same path. */
@@ -139,7 +157,14 @@ final class ValueChanges {
   private void add(Supplier<String> change) {
     if (++count <= SHOWN_MAX) {
       String whole = String.join("", path);
-      changes.add((whole.isEmpty() ? "" : shortened(whole.substring(1)) + ": ") + change.get());
+      String field =
+          path.reversed().stream().filter(step -> step.startsWith(".")).findFirst().orElse(".");
+      changes.add(
+          Difference.newBuilder()
+              .setPath(whole.isEmpty() ? "" : shortened(whole.substring(1)))
+              .setField(shortened(field.substring(1)))
+              .setText(change.get())
+              .build());
     }
   }
 

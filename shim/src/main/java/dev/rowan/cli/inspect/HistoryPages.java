@@ -6,6 +6,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.HistoryRow;
@@ -39,7 +40,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
     // Manifests of other deletions would bring back objects that the user didn't request.
-    if (since.equals(EVER) || asked.output() == Inspection.Output.MANIFEST) {
+    if (since.equals(EVER) || asked.output().isForKubectl()) {
       return true;
     }
     HistoryChangesRequest.Builder one = request(ValueForm.NONE).setSince(since).setLimit(1);
@@ -59,29 +60,34 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
 
   private HistoryPages with(Inspection.Question question) {
     Inspection other =
-        new Inspection(
-            asked.store(),
-            question,
-            asked.keys(),
-            asked.namespace(),
-            asked.output(),
-            asked.showSecrets());
+        new Inspection(asked.store(), question, asked.names(), asked.output(), asked.showSecrets());
     return new HistoryPages(source, other, keys);
   }
 
+  /** Receives a row. */
+  interface Visitor {
+    void accept(HistoryRow row) throws CommandException;
+  }
+
   /** Visits all rows: changes newest first, or keys in their order. */
-  void forEach(ValueForm form, Consumer<HistoryRow> visitor) throws CommandException {
+  void forEach(ValueForm form, Visitor visitor) throws CommandException {
     switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
-          changes(request(form).setSince(since).setUntil(until), visitor);
+          changes(request(form).setSince(since).setUntil(until).setExplain(keys.single()), visitor);
       case Inspection.Question.Deleted(Moment since, Moment until) ->
-          changes(request(form).setSince(since).setUntil(until).setDeletionsOnly(true), visitor);
+          changes(
+              request(form)
+                  .setSince(since)
+                  .setUntil(until)
+                  .setDeletionsOnly(true)
+                  .setExplain(form == ValueForm.RAW),
+              visitor);
       case Inspection.Question.State(Moment at) -> state(at, form, visitor);
     }
   }
 
   private KeyFilter filter() {
-    return KeyFilter.newBuilder().setNamespace(asked.namespace()).build();
+    return KeyFilter.newBuilder().setNamespace(asked.names().namespace()).build();
   }
 
   private HistoryChangesRequest.Builder request(ValueForm form) {
@@ -93,18 +99,19 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
         .setShowSecrets(asked.showSecrets());
   }
 
-  private void changes(HistoryChangesRequest.Builder request, Consumer<HistoryRow> visitor)
+  private void changes(HistoryChangesRequest.Builder request, Visitor visitor)
       throws CommandException {
     HistoryChangesResponse page;
     do {
       page = source.changes(request.build());
-      page.getRowsList().forEach(visitor);
+      for (HistoryRow row : page.getRowsList()) {
+        visitor.accept(row);
+      }
       request.setBeforeRevision(page.getBeforeRevision()).setBeforeKey(page.getBeforeKey());
     } while (page.getMore());
   }
 
-  private void state(Moment at, ValueForm form, Consumer<HistoryRow> visitor)
-      throws CommandException {
+  private void state(Moment at, ValueForm form, Visitor visitor) throws CommandException {
     HistoryRangeRequest.Builder request =
         HistoryRangeRequest.newBuilder()
             .setKey(keys.key())
@@ -116,7 +123,9 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     HistoryRangeResponse page;
     do {
       page = source.range(request.build());
-      page.getRowsList().forEach(visitor);
+      for (HistoryRow row : page.getRowsList()) {
+        visitor.accept(row);
+      }
       // The following pages read the same revision, despite concurrent writes.
       Moment first = Moment.newBuilder().setRevision(page.getAt().getRevision()).build();
       request.setAt(first).setKey(page.getNextKey());
@@ -124,13 +133,14 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   }
 
   /** Passes a file of manifests to the consumer, in parts. */
-  void manifests(Consumer<String> yaml) throws CommandException {
+  void manifests(Consumer<HistoryManifestsResponse> parts) throws CommandException {
     HistoryManifestsRequest.Builder request =
         HistoryManifestsRequest.newBuilder()
             .setKey(keys.key())
             .setRangeEnd(keys.rangeEnd())
             .setFilter(filter())
-            .setShowSecrets(asked.showSecrets());
+            .setShowSecrets(asked.showSecrets())
+            .setOwnership(asked.output() == Inspection.Output.OWNERSHIP);
     switch (asked.question()) {
       case Inspection.Question.State(Moment at) -> request.setAt(at);
       case Inspection.Question.Deleted(Moment since, Moment until) ->
@@ -138,7 +148,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
       case Inspection.Question.History _ ->
           throw new IllegalArgumentException("changes are no manifests");
     }
-    source.manifests(request.build(), yaml);
+    source.manifests(request.build(), parts);
   }
 
   /** The row's key as text. Bytes that aren't text are escaped. */

@@ -4,6 +4,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import java.util.function.Consumer;
@@ -23,7 +24,8 @@ interface HistorySource extends AutoCloseable {
   HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException;
 
   /** Passes a YAML file to the consumer, in parts. */
-  void manifests(HistoryManifestsRequest request, Consumer<String> yaml) throws CommandException;
+  void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
+      throws CommandException;
 
   @Override
   void close();

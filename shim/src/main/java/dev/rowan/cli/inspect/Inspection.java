@@ -8,18 +8,10 @@ import java.util.List;
 /**
  * A command's request to the history.
  *
- * @param keys a key, or a prefix that ends with a slash. Without a leading slash, it may also name
- *     a Kubernetes object, such as deployments/default/web. Empty for all objects
- * @param namespace shows only the objects of this Kubernetes namespace; empty for all
  * @param showSecrets whether the values of Secrets are shown
  */
 public record Inspection(
-    Store store,
-    Question question,
-    String keys,
-    String namespace,
-    Output output,
-    boolean showSecrets) {
+    Store store, Question question, KeyNames names, Output output, boolean showSecrets) {
 
   /** Where the store is. */
   public sealed interface Store {
@@ -55,6 +47,12 @@ public record Inspection(
     /** One line of JSON for each row. */
     JSON,
     /** For {@code kubectl apply}. */
-    MANIFEST
+    MANIFEST,
+    /** For {@code kubectl replace}: objects that are back, with their owners and field managers. */
+    OWNERSHIP;
+
+    boolean isForKubectl() {
+      return this == MANIFEST || this == OWNERSHIP;
+    }
   }
 }

@@ -2,18 +2,13 @@ package dev.rowan.cli.inspect;
 
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
-import io.grpc.Status;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the commands {@code history}, {@code show} and {@code deleted}. */
 public final class Inspector {
-  private static final String COMMENT = "# ";
 
   private Inspector() {}
 
@@ -30,56 +25,65 @@ public final class Inspector {
   public static void run(
       Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws CommandException {
-    boolean deleted = asked.question() instanceof Inspection.Question.Deleted;
-    List<KeyNames.Keys> searched = new ArrayList<>();
-    CommandException denied = null;
     try (HistorySource source = HistorySource.open(asked.store())) {
-      Inspection known = asked;
-      for (KeyNames.Keys keys : KeyNames.of(asked.keys(), deleted)) {
-        try {
-          HistoryPages pages = new HistoryPages(source, known, keys).clampedToHistory(notes);
-          known = pages.asked();
-          if (print(pages, out, redirected, notes)) {
-            return;
-          }
-          searched.add(keys);
-        } catch (CommandException e) {
-          if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
-            throw e;
-          }
-          denied = e; // the user may mean, and may read, the next keys
-        }
+      KeySearch search = new KeySearch(source, asked.names());
+      Inspection[] known = {asked};
+      boolean found =
+          search.find(
+              asked.question() instanceof Inspection.Question.Deleted,
+              keys -> {
+                HistoryPages pages =
+                    new HistoryPages(source, known[0], keys).clampedToHistory(notes);
+                known[0] = pages.asked();
+                return asked.output().isForKubectl()
+                    ? printManifests(pages, out, notes)
+                    : printRows(pages, out, redirected);
+              });
+      noteDeletedNamespace(source, asked, notes);
+      if (!found) {
+        String names = search.searched();
+        throw search.nothing(nothing(asked, names), "nothing is known of " + names);
       }
     }
-    throw denied != null && searched.isEmpty() ? denied : nothing(asked, searched);
   }
 
-  /** Prints the results for these keys. Returns false if there are none. */
-  private static boolean print(
-      HistoryPages pages, Consumer<String> out, boolean redirected, Consumer<String> notes)
-      throws CommandException {
-    return pages.asked().output() == Inspection.Output.MANIFEST
-        ? printManifests(pages, out, notes)
-        : printRows(pages, out, redirected);
-  }
-
-  /**
-   * Prints manifests. Repeats their comments as notes, because they name omitted and hidden data.
-   */
+  /** Prints manifests, and then their summary. Returns false if there are none. */
   private static boolean printManifests(
       HistoryPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
-    boolean[] found = {false};
-    Map<String, Integer> comments = new LinkedHashMap<>();
-    pages.manifests(yaml -> {
-      found[0] = true;
-      out.accept(yaml);
-      yaml.lines()
-          .filter(line -> line.startsWith(COMMENT))
-          .map(line -> VisibleText.of(line.substring(COMMENT.length())))
-          .forEach(text -> comments.merge(text, 1, Integer::sum));
+    ManifestReport report = new ManifestReport();
+    pages.manifests(part -> {
+      out.accept(part.getYaml());
+      report.add(part);
     });
-    comments.forEach((text, times) -> notes.accept(times == 1 ? text : times + " times: " + text));
-    return found[0];
+    report.print(notes);
+    return report.hasText();
+  }
+
+  /** Names the moment just before a namespace's deletion. Its last moments lack most objects. */
+  private static void noteDeletedNamespace(
+      HistorySource source, Inspection asked, Consumer<String> notes) throws CommandException {
+    String name = "namespace " + VisibleText.of(asked.names().namespace());
+    switch (asked.question()) {
+      case Inspection.Question.State(Moment at) -> {
+        DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), at);
+        if (deleted != null && deleted.current()) {
+          notes.accept(
+              "the deletion of %s had begun by then. --at %d shows it just before"
+                  .formatted(name, deleted.before()));
+        }
+      }
+      case Inspection.Question.Deleted(Moment _, Moment until) -> {
+        DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), until);
+        if (deleted != null && asked.output() != Inspection.Output.OWNERSHIP) {
+          notes.accept(
+              "the deletion of %s began after revision %d".formatted(name, deleted.before())
+                  + (deleted.ended()
+                      ? ""
+                      : ". Until it ends, Kubernetes refuses new objects there"));
+        }
+      }
+      case Inspection.Question.History _ -> {}
+    }
   }
 
   private static boolean printRows(HistoryPages pages, Consumer<String> out, boolean redirected)
@@ -90,7 +94,7 @@ public final class Inspector {
   }
 
   /** Begins the output with the first row, so that other keys can be tried if there is none. */
-  private static final class Printing implements Consumer<HistoryRow> {
+  private static final class Printing implements HistoryPages.Visitor {
     private final HistoryPages pages;
     private final Consumer<String> out;
     private final boolean redirected;
@@ -129,7 +133,7 @@ public final class Inspector {
       RowPrinter documents = new RowPrinter.Documents(out, !alone, alone && redirected);
       return switch (pages.asked().output()) {
         case JSON -> new RowPrinter.JsonLines(out);
-        case MANIFEST -> throw new IllegalStateException("manifests have no rows");
+        case MANIFEST, OWNERSHIP -> throw new IllegalStateException("manifests have no rows");
         case YAML -> documents;
         case TEXT ->
             table() ? RowPrinter.Table.of(out) : state ? documents : new RowPrinter.Changes(out);
@@ -146,17 +150,21 @@ public final class Inspector {
     }
   }
 
-  private static CommandException nothing(Inspection asked, List<KeyNames.Keys> meant) {
-    String names = String.join(" or ", meant.stream().map(KeyNames.Keys::name).toList());
-    return new CommandException(
-        switch (asked.question()) {
-          case Inspection.Question.History _ -> "no change of " + names + " is known";
-          case Inspection.Question.State _ ->
-              names + " did not exist then; rowan history shows when it did";
-          case Inspection.Question.Deleted _ ->
-              asked.output() == Inspection.Output.MANIFEST
-                  ? "no deleted object of " + names + " is missing now"
-                  : "no such deletion of " + names + " is known";
-        });
+  private static String nothing(Inspection asked, String names) {
+    return switch (asked.question()) {
+      case Inspection.Question.History _ -> "no change of " + names + " is known";
+      case Inspection.Question.State _ ->
+          names
+              + (asked.output().isForKubectl()
+                  ? " had no object that needs a manifest then"
+                  : " did not exist then; rowan history shows when it did");
+      case Inspection.Question.Deleted _ ->
+          switch (asked.output()) {
+            case MANIFEST -> "no deleted object of " + names + " is missing now";
+            case OWNERSHIP ->
+                "no object of " + names + " that is back lacks its owners or field managers";
+            case TEXT, YAML, JSON -> "no such deletion of " + names + " is known";
+          };
+    };
   }
 }

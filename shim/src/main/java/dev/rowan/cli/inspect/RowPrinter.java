@@ -8,6 +8,7 @@ import dev.rowan.base.kubernetes.ControlCharacters;
 import dev.rowan.base.kubernetes.LimitException;
 import dev.rowan.base.kubernetes.Trees;
 import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.base.kubernetes.ValueChanges;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import java.time.Instant;
@@ -166,9 +167,15 @@ interface RowPrinter {
 
     private void describe(HistoryRow row, @Nullable HistoryRow before) {
       String what = change(row);
+      String manager = row.getExplanation().getManager();
       out.accept(
-          "%s  revision %d  %s, %d bytes%n"
-              .formatted(time(row), row.getKv().getModRevision(), what, row.getValueBytes()));
+          "%s  revision %d  %s, %d bytes%s%n"
+              .formatted(
+                  time(row),
+                  row.getKv().getModRevision(),
+                  what,
+                  row.getValueBytes(),
+                  manager.isEmpty() ? "" : ", by " + VisibleText.of(manager)));
       if (what.equals("changed") && before != null && !before.getDeleted()) {
         ValueChanges.between(before.getText(), row.getText())
             .forEach(difference -> out.accept("    " + VisibleText.of(difference) + "\n"));

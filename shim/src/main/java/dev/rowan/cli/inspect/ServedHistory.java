@@ -3,10 +3,12 @@ package dev.rowan.cli.inspect;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import io.grpc.Channel;
@@ -31,7 +33,7 @@ final class ServedHistory implements HistorySource {
   }
 
   /** Connects to the first server that answers. */
-  static HistorySource open(List<LiveSource> servers) throws CommandException {
+  static ServedHistory open(List<LiveSource> servers) throws CommandException {
     CommandException failure = new CommandException("no server is named");
     for (LiveSource server : servers) {
       try {
@@ -65,19 +67,35 @@ final class ServedHistory implements HistorySource {
   }
 
   @Override
-  public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
+  public void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException {
+    if (request.getOwnership()) {
+      requireCurrent(); // an older server would ignore the field
+    }
     var _ =
         call(channel -> {
           HistoryGrpc.newBlockingStub(channel)
               .withDeadlineAfter(MANIFESTS_SECONDS, TimeUnit.SECONDS)
               .manifests(request)
-              .forEachRemaining(part -> yaml.accept(part.getYaml()));
+              .forEachRemaining(parts);
           return true;
         });
   }
 
-  private <R> R call(Function<Channel, R> call) throws CommandException {
+  /** Fails unless the server has the whole History service of this version. */
+  void requireCurrent() throws CommandException {
+    var _ =
+        call(channel ->
+            HistoryGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                .activity(HistoryActivityRequest.newBuilder().setUntilMs(1).build()));
+  }
+
+  LiveEtcd server() {
+    return server;
+  }
+
+  <R> R call(Function<Channel, R> call) throws CommandException {
     try {
       return server.call(call);
     } catch (StatusRuntimeException e) {

@@ -7,17 +7,17 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.store.history.HistoryRejection;
 import dev.rowan.store.history.HistoryStore;
+import dev.rowan.store.history.ManifestFile;
 import io.grpc.StatusRuntimeException;
-import java.util.Iterator;
 import java.util.function.Consumer;
 
 /** Reads the history directly from a database, with the same code as a server. */
 final class StoredHistory implements HistorySource {
-  private static final String SEPARATOR = "---\n";
 
   private final RevisionLog log;
   private final HistoryStore history;
@@ -75,14 +75,11 @@ final class StoredHistory implements HistorySource {
   }
 
   @Override
-  public void manifests(HistoryManifestsRequest request, Consumer<String> yaml)
+  public void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException {
-    Iterator<String> documents = read(() -> history.manifests(request).iterator());
-    while (documents.hasNext()) {
-      yaml.accept(documents.next());
-      if (documents.hasNext()) {
-        yaml.accept(SEPARATOR);
-      }
+    ManifestFile file = read(() -> history.manifests(request));
+    while (!file.isComplete()) {
+      parts.accept(read(file::nextPart));
     }
   }
 

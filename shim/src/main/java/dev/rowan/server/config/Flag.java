@@ -223,7 +223,7 @@ public enum Flag {
   HISTORY_EXCLUDE(
       HISTORY,
       PREFIXES,
-      "/registry/events/,/registry/leases/,/registry/masterleases/",
+      "/registry/events/,/registry/leases/,/registry/masterleases/,/registry/peerserverleases/",
       "Prefixes of keys whose history is not kept."),
 
   BACKUP_URL(BACKUP, ARCHIVE, "", "Archive every change to s3://bucket/prefix or file:///folder."),

@@ -6,6 +6,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.base.kubernetes.Manifests;
+import dev.rowan.base.kubernetes.Omission;
 import dev.rowan.base.kubernetes.RelatedNames;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.LogException;
@@ -15,17 +16,18 @@ import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An object keeps an owner reference only if the owner exists. So later pages search all keys
  * that the caller may read for live objects with the owners' names. A request for missing objects
- * omits an object whose controller exists, because the controller recreates it.
+ * omits an object whose controller exists, if Kubernetes then recreates it. It also compares each
+ * object that is back with its former state, to give it the owners that are back too.
  *
  * <p>A namespace may have thousands of pods. So the values of objects with a controller don't stay
  * in memory. The last pages read a value again if no controller will recreate its object.
@@ -64,6 +67,7 @@ public final class HistoryManifests {
   /** Whether the request selects only objects that don't exist now. */
   private final boolean missingOnly;
 
+  private final Set<ByteString> unwanted;
   private final Set<ByteString> seen = new HashSet<>();
 
   /** Names of the owners and Services of the collected objects. They need not exist. */
@@ -103,6 +107,7 @@ public final class HistoryManifests {
     this.memory = memory;
     this.manifests = new Manifests(request.getShowSecrets());
     this.missingOnly = request.getMissingOnly() || request.hasDeletedSince();
+    this.unwanted = Set.copyOf(request.getWithoutKeysList());
   }
 
   /** Reads a page of objects. Returns whether there are more. */
@@ -112,14 +117,9 @@ public final class HistoryManifests {
     return next != null;
   }
 
-  /** The documents, in the order to apply them, once all pages are read. */
-  public Stream<String> documents() {
-    return manifests.documents();
-  }
-
-  /** The same documents as one file. */
+  /** The manifests as one file, once all pages are read. */
   public ManifestFile file() {
-    return new ManifestFile(documents().iterator(), store.decoding(), this::takeMemory);
+    return new ManifestFile(manifests.iterator(), store.decoding(), this::takeMemory);
   }
 
   /** Releases the memory. Don't read the documents afterwards. */
@@ -129,22 +129,48 @@ public final class HistoryManifests {
   }
 
   private Step first() throws LogException {
+    if (request.getOwnership() && !missingOnly) {
+      throw HistoryRejection.invalid("ownership needs missing_only or deleted_since");
+    }
     long revision = store.revision(request.getAt());
-    return request.hasDeletedSince()
-        ? deletions(store.since(request.getDeletedSince()), RowId.last(revision) + 1)
-        : state(wanted, revision);
+    if (!request.hasDeletedSince()) {
+      nameLostKeys(revision);
+      return state(wanted, revision);
+    }
+    long since = store.since(request.getDeletedSince());
+    nameLostKeys(since);
+    return deletions(new DeletedObjects(store, wanted, since, revision), RowId.last(revision) + 1);
   }
 
-  private Step deletions(long since, long beforeId) {
+  /** Names the prefixes whose objects may be missing without a trace. */
+  private void nameLostKeys(long since) throws LogException {
+    for (ByteString prefix :
+        request.getOwnership() ? List.<ByteString>of() : store.lostPrefixes(since)) {
+      if (wanted.range().contains(prefix.toByteArray())) {
+        manifests.leaveOut(prefix, Omission.EXCLUDED);
+      }
+    }
+  }
+
+  private Step deletions(DeletedObjects deleted, long beforeId) {
     return () -> {
-      long before = store.deletions(wanted, since, beforeId, this::add);
-      return before > 0 ? deletions(since, before) : owners();
+      long since = deleted.earliest();
+      long before =
+          store.deletions(wanted, since, beforeId, (page, now) -> add(page, now, deleted::choose));
+      if (before > 0) {
+        return deletions(deleted, before);
+      }
+      return deleted.earliest() < since ? deletions(deleted, RowId.last(since) + 1) : owners();
     };
   }
 
   private Step state(KeysWanted keys, long revision) {
     return () -> {
-      KeysWanted left = store.page(keys, revision, this::add);
+      KeysWanted left =
+          store.page(
+              keys,
+              revision,
+              (page, now) -> add(page, now, (row, _) -> new DeletedObjects.Choice(row, null)));
       return left == null ? owners() : state(left, revision);
     };
   }
@@ -165,11 +191,18 @@ public final class HistoryManifests {
 
   /** Reads objects again if their controller neither exists nor is among the manifests. */
   private @Nullable Step orphans() {
-    return orphans(
-        dependents.stream()
-            .filter(each -> !manifests.isControlled(each.object))
-            .map(Dependent::row)
-            .toList());
+    List<HistoryPage.Found> rows = new ArrayList<>();
+    for (Dependent each : dependents) {
+      if (manifests.isControlled(each.object)) {
+        manifests.leaveToController(each.object);
+      } else {
+        rows.add(each.row);
+      }
+    }
+    trackedBytes -= DEPENDENT_BYTES * dependents.size();
+    dependents.clear();
+    takeMemory(0);
+    return orphans(rows);
   }
 
   private @Nullable Step orphans(List<HistoryPage.Found> rows) {
@@ -179,7 +212,7 @@ public final class HistoryManifests {
     int page = Math.min(rows.size(), HistoryStore.ROWS_MAX);
     return () -> {
       try {
-        int taken = readObjects(rows.subList(0, page), manifests::add);
+        int taken = readObjects(rows.subList(0, page), object -> manifests.add(object, 0));
         return orphans(rows.subList(taken, rows.size()));
       } catch (HistoryRows.GoneException e) {
         throw EtcdError.COMPACTED.exception();
@@ -197,42 +230,106 @@ public final class HistoryManifests {
     return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
+  /** Chooses the row to read for a row of a page; null for none. */
+  private interface Chooser {
+    DeletedObjects.@Nullable Choice choose(HistoryPage.Found row, KeyIndexView now)
+        throws LogException, HistoryRows.GoneException;
+  }
+
   /** Adds the objects of a page. If a key occurs twice, its first row counts. */
-  private int add(List<HistoryPage.Found> page, KeyIndexView now)
+  private int add(List<HistoryPage.Found> page, KeyIndexView now, Chooser chooser)
       throws LogException, HistoryRows.GoneException {
-    Map<ByteString, HistoryPage.Found> unseen = new LinkedHashMap<>();
-    for (HistoryPage.Found found : page) {
-      if (!seen.contains(found.key()) && !(missingOnly && exists(found.key(), now))) {
-        unseen.putIfAbsent(found.key(), found);
+    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+    Map<ByteString, DeletedObjects.Choice> missing = new LinkedHashMap<>();
+    Map<ByteString, Integer> places = new HashMap<>();
+    int looked = 0;
+    while (looked < page.size() && (looked == 0 || !time.over())) {
+      HistoryPage.Found found = page.get(looked++);
+      ByteString key = found.key();
+      DeletedObjects.Choice choice =
+          seen.contains(key) || missing.containsKey(key) ? null : chooser.choose(found, now);
+      if (choice == null) {
+        continue;
+      }
+      KeyEntry entry = missingOnly ? now.get(key.toByteArray()) : null;
+      if (entry != null && !entry.deleted()) {
+        addReturned(choice, entry);
+        seen.add(key);
+      } else if (request.getOwnership()) {
+        seen.add(key);
+      } else {
+        missing.put(key, choice);
+        places.put(key, looked - 1);
       }
     }
-    List<HistoryPage.Found> rows = List.copyOf(unseen.values());
-    int taken = read(rows, this::add);
+    List<HistoryPage.Found> rows =
+        missing.values().stream().map(DeletedObjects.Choice::row).toList();
+    int taken =
+        read(rows, row -> add(row, Objects.requireNonNull(missing.get(row.key())).omission()));
     rows.subList(0, taken).forEach(row -> seen.add(row.key()));
-    return taken == rows.size() ? page.size() : page.indexOf(rows.get(taken));
+    return taken == rows.size()
+        ? looked
+        : Objects.requireNonNull(places.get(rows.get(taken).key()));
   }
 
-  private static boolean exists(ByteString key, KeyIndexView now) {
-    KeyEntry entry = now.get(key.toByteArray());
-    return entry != null && !entry.deleted();
-  }
-
-  private void add(LogRow row) {
+  private void add(LogRow row, @Nullable Omission omission) {
     seen.add(row.key()); // the page is read again if a later row was deleted
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {
       manifests.skip(row.key(), row.value());
-      return;
-    }
-    for (String name : RelatedNames.of(object)) {
-      trackedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
-    }
-    if (Manifests.isRecreatedByController(object)) {
+    } else if (omission != null) {
+      if (!Manifests.isRoutine(object)) {
+        manifests.leaveOut(object, omission);
+      }
+    } else if (unwanted.contains(row.key())) {
+      manifests.expect(object); // so its pods stay out too
+      manifests.leaveOut(object, Omission.ON_REQUEST);
+    } else if (Manifests.isRecreatedByController(object)) {
+      addRelated(object);
       manifests.expect(object);
       dependents.add(new Dependent(HistoryPage.Found.put(BareRow.of(row)), object.withoutValue()));
       trackedBytes += DEPENDENT_BYTES;
     } else {
-      manifests.add(object);
+      addRelated(object);
+      manifests.add(object, row.createRevision());
+    }
+  }
+
+  /** Compares an object that somebody has created again with its former state. */
+  private void addReturned(DeletedObjects.Choice choice, KeyEntry entry)
+      throws LogException, HistoryRows.GoneException {
+    BareRow content = choice.row().content();
+    if (content == null
+        || content.createRevision() == entry.createRevision()
+        || unwanted.contains(content.key())) {
+      return;
+    }
+    List<@Nullable LogRow> rows = store.rows().wholeOrGone(new long[] {content.id(), entry.id()});
+    LogRow old = rows.getFirst();
+    LogRow live = rows.getLast();
+    if (old != null && live != null) {
+      store.decoding().run(() -> addReturned(old, live));
+      takeMemory(0);
+    }
+  }
+
+  private void addReturned(LogRow old, LogRow live) {
+    KubernetesObject former = KubernetesObject.of(old.key(), old.value());
+    KubernetesObject now = KubernetesObject.of(live.key(), live.value());
+    if (former == null || now == null || Manifests.isRoutine(former)) {
+      return;
+    }
+    addRelated(former);
+    if (request.getOwnership()) {
+      manifests.addForOwnership(now, RowId.revision(live.id()), former);
+    } else {
+      manifests.addForOwners(now, former);
+    }
+  }
+
+  private void addRelated(KubernetesObject object) {
+    for (String name : RelatedNames.of(object)) {
+      trackedBytes += related.add(name) ? NAME_BYTES + name.length() : 0;
     }
   }
 

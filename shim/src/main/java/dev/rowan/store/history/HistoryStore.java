@@ -9,6 +9,8 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,9 @@ public final class HistoryStore {
    * Time limit of a search for rows that pass a filter. The client continues with its next request.
    */
   private static final Duration SEARCH_MAX = Duration.ofMillis(100);
+
+  /** Most prefixes that a filter leaves out. A search compares each with every key. */
+  private static final int PREFIXES_MAX = 16;
 
   /** The moment of a request that names none. */
   private static final Moment NOW = Moment.getDefaultInstance();
@@ -197,8 +201,11 @@ public final class HistoryStore {
   }
 
   static KeysWanted wanted(ByteString key, ByteString rangeEnd, KeyFilter filter) {
-    return KeysWanted.filtered(
-        KeyRange.of(key, rangeEnd), filter.getContaining(), filter.getNamespace());
+    if (filter.getWithoutPrefixesCount() > PREFIXES_MAX) {
+      throw HistoryRejection.invalid(
+          "without_prefixes has more than " + PREFIXES_MAX + " prefixes");
+    }
+    return KeysWanted.filtered(KeyRange.of(key, rangeEnd), filter);
   }
 
   private static int rowsMax(long limit) {
@@ -225,8 +232,18 @@ public final class HistoryStore {
     return times;
   }
 
-  /** The changes of a range between two moments, newest first. */
+  /** The changes of a range, for a caller that may read all keys. */
   public HistoryChangesResponse.Builder changes(HistoryChangesRequest request) throws LogException {
+    return changes(request, _ -> true);
+  }
+
+  /**
+   * The changes of a range between two moments, newest first.
+   *
+   * @param readable whether the caller may read a key outside of the request's range
+   */
+  public HistoryChangesResponse.Builder changes(
+      HistoryChangesRequest request, Predicate<ByteString> readable) throws LogException {
     KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
     RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
     int rowsMax = rowsMax(request.getLimit());
@@ -241,6 +258,9 @@ public final class HistoryStore {
               request.getDeletionsOnly());
       HistoryPage found = changes.read(view, query, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
+      if (request.getExplain()) {
+        rows = new Explainer(this, view, readable, form.showSecrets()).explain(found.rows(), rows);
+      }
       requireAllSince(since, wanted, view);
       long oldest = moments.oldest(view);
       long[] times = times(rows, oldest);
@@ -290,17 +310,23 @@ public final class HistoryStore {
     return last > 0 ? last : RowId.last(revision) + 1;
   }
 
+  /** The store's revisions at even steps in time. */
+  public HistoryActivityResponse.Builder activity(HistoryActivityRequest request)
+      throws LogException {
+    return attempt(view -> moments.activity(request, view));
+  }
+
   /**
-   * YAML documents of a range's Kubernetes objects at a moment, or of its deleted objects. The
+   * The manifests of a range's Kubernetes objects at a moment, or of its deleted objects. The
    * caller must be allowed to read all keys.
    */
-  public Stream<String> manifests(HistoryManifestsRequest request) throws LogException {
+  public ManifestFile manifests(HistoryManifestsRequest request) throws LogException {
     HistoryManifests manifests = manifests(request, _ -> true);
     boolean more;
     do {
       more = manifests.readPage();
     } while (more);
-    return manifests.documents();
+    return manifests.file();
   }
 
   /**
@@ -357,5 +383,21 @@ public final class HistoryStore {
       History.Place last = page.last();
       return last == null ? 0 : last.id();
     });
+  }
+
+  /** The newest changes of one key before an id. */
+  List<HistoryPage.Found> changesOf(
+      ByteString key, long beforeId, boolean deletionsOnly, int rowsMax, KeyIndexView view)
+      throws LogException, HistoryRows.GoneException {
+    KeysWanted one = KeysWanted.all(KeyRange.of(key, ByteString.EMPTY));
+    ChangeReader.Query query = new ChangeReader.Query(one, 0, beforeId, deletionsOnly);
+    return changes.read(view, query, rowsMax, SEARCH_MAX).rows();
+  }
+
+  /**
+   * The prefixes whose changes since a revision are lost, because the history doesn't keep them.
+   */
+  List<ByteString> lostPrefixes(long since) throws LogException {
+    return attempt(view -> moments.lostPrefixes(since, view));
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.etcd.KeySelection;
 import dev.rowan.dialects.History;
+import dev.rowan.proto.rowanpb.KeyFilter;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,13 +21,10 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
     return new KeysWanted(range, null, ByteString.EMPTY);
   }
 
-  /**
-   * The keys of a range that contain some bytes and belong to a namespace. An empty argument
-   * matches all keys.
-   */
-  static KeysWanted filtered(KeyRange range, ByteString containing, String namespace) {
-    KeySelection selection = new KeySelection(containing, namespace);
-    return containing.isEmpty() && namespace.isEmpty()
+  /** The keys of a range that pass a filter. */
+  static KeysWanted filtered(KeyRange range, KeyFilter filter) {
+    KeySelection selection = new KeySelection(filter);
+    return filter.equals(KeyFilter.getDefaultInstance())
         ? all(range)
         : new KeysWanted(range, selection::passes, selection.required());
   }

@@ -1,6 +1,12 @@
 package dev.rowan.store.history;
 
+import dev.rowan.base.kubernetes.Manifest;
+import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
+import dev.rowan.proto.rowanpb.ManifestEntry;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /**
@@ -22,7 +28,7 @@ public final class ManifestFile {
 
   private static final String SEPARATOR = "---\n";
 
-  private final Iterator<String> documents;
+  private final Iterator<Manifest> documents;
   private final Decoding decoding;
   private final LongConsumer memory;
 
@@ -30,6 +36,10 @@ public final class ManifestFile {
   private String waiting = "";
 
   private int sent;
+
+  /** Entries of the printed text. They go with its first part. */
+  private final List<ManifestEntry> entries = new ArrayList<>();
+
   private long chars;
   private boolean ended;
 
@@ -38,7 +48,7 @@ public final class ManifestFile {
    *
    * @param memory receives the size of the waiting text in bytes, and may reject the request
    */
-  ManifestFile(Iterator<String> documents, Decoding decoding, LongConsumer memory) {
+  ManifestFile(Iterator<Manifest> documents, Decoding decoding, LongConsumer memory) {
     this.documents = documents;
     this.decoding = decoding;
     this.memory = memory;
@@ -50,13 +60,19 @@ public final class ManifestFile {
   }
 
   /** The next part, which may be empty. Only a very long document spans several parts. */
-  public String nextPart() {
+  public HistoryManifestsResponse nextPart() {
     if (sent == waiting.length()) {
       print();
     }
     int from = sent;
     sent = endOfPart();
-    return waiting.substring(from, sent);
+    HistoryManifestsResponse part =
+        HistoryManifestsResponse.newBuilder()
+            .setYaml(waiting.substring(from, sent))
+            .addAllEntries(entries)
+            .build();
+    entries.clear();
+    return part;
   }
 
   private void print() {
@@ -65,13 +81,22 @@ public final class ManifestFile {
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
     StringBuilder text = new StringBuilder();
     String last = "";
+    long entryBytes = 0;
     do {
       text.append(last);
-      last = decoding.get(() -> documents.hasNext() ? documents.next() : "");
-      ended = last.isEmpty();
-      text.append(ended || chars == 0 ? "" : SEPARATOR);
+      Optional<Manifest> next =
+          decoding.get(
+              () -> documents.hasNext() ? Optional.of(documents.next()) : Optional.empty());
+      ended = next.isEmpty();
+      last = next.map(Manifest::yaml).orElse("");
+      text.append(last.isEmpty() || chars == 0 ? "" : SEPARATOR);
       chars += last.length();
-    } while (!ended && text.length() + last.length() < PART_CHARS && !time.over());
+      ManifestEntry entry = next.map(Manifest::entry).orElse(null);
+      if (entry != null) {
+        entries.add(entry);
+        entryBytes += entry.getSerializedSize();
+      }
+    } while (!ended && text.length() + last.length() + entryBytes < PART_CHARS && !time.over());
     if (chars > CHARS_MAX) {
       throw HistoryRejection.tooMuch(
           "these manifests have more than "

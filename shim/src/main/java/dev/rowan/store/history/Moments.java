@@ -1,15 +1,19 @@
 package dev.rowan.store.history;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.index.KeyIndexView;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class Moments {
   /** The revision of an empty store. */
   private static final long FIRST = 1;
+
+  /** Most steps of the activity. Each takes a query. */
+  private static final int STEPS_MAX = 60;
 
   private final RevisionLog log;
   private final @Nullable HistoryConfig config;
@@ -214,5 +221,47 @@ final class Moments {
     }
     long future = System.currentTimeMillis() + History.CLOCKS_DIFFER_MAX.toMillis();
     return Arrays.stream(history.times(revisions)).map(time -> time > future ? 0 : time).toArray();
+  }
+
+  /** The excluded prefixes, if a compaction has passed a revision. */
+  List<ByteString> lostPrefixes(long revision, KeyIndexView view) throws LogException {
+    History history = log.history();
+    return history == null || revision >= view.compactRevision()
+        ? List.of()
+        : history.state().excluded();
+  }
+
+  /** The revisions at even steps in time, from the first known time at the earliest. */
+  HistoryActivityResponse.Builder activity(HistoryActivityRequest request, KeyIndexView view)
+      throws LogException {
+    HistoryActivityResponse.Builder response = HistoryActivityResponse.newBuilder();
+    History history = log.history();
+    if (history == null) {
+      return response;
+    }
+    response.setBytes(history.state().bytes());
+    long first = firstAfter(0, oldest(view), view.revision());
+    if (first > view.revision()) {
+      return response;
+    }
+    long firstMillis = times(new long[] {first})[0];
+    response.setOldest(Moment.newBuilder().setRevision(first).setTimeMs(firstMillis));
+    long now = Math.max(firstMillis, System.currentTimeMillis());
+    long until =
+        request.getUntilMs() == 0 ? now : Math.clamp(request.getUntilMs(), firstMillis, now);
+    long since = Math.clamp(request.getSinceMs(), firstMillis, until);
+    long steps = Math.clamp((until - since) / History.TIME_PRECISION.toMillis(), 1, STEPS_MAX);
+    for (int step = 0; step <= steps; step++) {
+      long millis = since + (until - since) * step / steps;
+      long revision =
+          step == 0 && since == firstMillis
+              ? first
+              : history.revisionAt(Instant.ofEpochMilli(millis));
+      response
+          .addMomentsBuilder()
+          .setTimeMs(millis)
+          .setRevision(Math.clamp(revision, first, view.revision()));
+    }
+    return response;
   }
 }

@@ -74,7 +74,7 @@ class CopyAtTest {
   void anExportHoldsTheStoreAsItWas() throws Exception {
     Path file = folder.resolve("snapshot.db");
 
-    assertThat(Export.write(from, file, revision(4), Progress.IGNORED)).isPositive();
+    assertThat(Export.write(from, file, revision(4), Progress.IGNORED).revision()).isEqualTo(4);
 
     var _ =
         Restore.restore(

@@ -37,7 +37,7 @@ class ExportTest {
     }
     Path file = folder.resolve("snapshot.db");
 
-    long bytes = Export.write(from, file, null, (done, all) -> {});
+    long bytes = Export.write(from, file, null, (done, all) -> {}).bytes();
 
     assertThat(bytes).isEqualTo(Files.size(file));
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))

@@ -58,7 +58,7 @@ class NewerSourceTest {
     }
     Files.deleteIfExists(etcdsFile);
     Endpoint from = new Endpoint.Sqlite(written.resolve(Endpoint.DEFAULT_FILE));
-    assertThat(Export.write(from, etcdsFile, null, Progress.IGNORED)).isPositive();
+    assertThat(Export.write(from, etcdsFile, null, Progress.IGNORED).bytes()).isPositive();
   }
 
   private void start() throws Exception {

@@ -3,6 +3,7 @@ package dev.rowan.base.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.KeyFilter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -60,7 +61,12 @@ class KeySelectionTest {
   }
 
   private static Stream<String> passing(String containing, String namespace, String... keys) {
-    KeySelection filter = new KeySelection(ByteString.copyFromUtf8(containing), namespace);
+    KeySelection filter =
+        new KeySelection(
+            KeyFilter.newBuilder()
+                .setContaining(ByteString.copyFromUtf8(containing))
+                .setNamespace(namespace)
+                .build());
     List<String> passed =
         Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8))).toList();
     assertThat(passed).allMatch(key -> key.contains(filter.required().toStringUtf8()));

@@ -49,7 +49,7 @@ class BudgetTest {
     assertThat(yaml.substring(0, 300)).contains(", because " + reason);
     assertThat(yaml.length()).as("has the bytes").isGreaterThan(value.size());
     assertThat(onServersStack(() -> manifest(object)))
-        .startsWith("# Left out, because " + reason + ": " + object.apiVersion())
+        .startsWith("# Left out, because " + reason + ": " + object.kind())
         .endsWith(object.name() + "\n");
   }
 
@@ -94,7 +94,7 @@ class BudgetTest {
     manifests.skip(utf8("/registry/a\n"), utf8("{\"apiVersion\":\"v1\",\"kind\":"));
     manifests.skip(utf8("/registry/health"), utf8("{\"health\":\"true\"}"));
 
-    assertThat(manifests.documents())
+    assertThat(Stored.documents(manifests))
         .containsExactly("# Left out, because Rowan can't decode it: /registry/a\\n\n");
   }
 
@@ -121,8 +121,8 @@ class BudgetTest {
 
   private static String manifest(KubernetesObject object) {
     Manifests manifests = new Manifests(true);
-    manifests.add(object);
-    return manifests.documents().findFirst().orElseThrow();
+    manifests.add(object, 0);
+    return Stored.documents(manifests).getFirst();
   }
 
   private static String onServersStack(Callable<String> work) throws Exception {

@@ -20,11 +20,11 @@ class ManifestsTest {
       ---
       apiVersion: apps/v1
       kind: ReplicaSet
-      metadata: {name: a-1, uid: set, ownerReferences: [{uid: deployment, controller: true}]}
+      metadata: {name: a-1, uid: set, ownerReferences: [{kind: Deployment, uid: deployment, controller: true}]}
       ---
       apiVersion: v1
       kind: Pod
-      metadata: {name: a-1-1, uid: pod, ownerReferences: [{uid: set, controller: true}]}
+      metadata: {name: a-1-1, uid: pod, ownerReferences: [{kind: ReplicaSet, uid: set, controller: true}]}
       ---
       apiVersion: v1
       kind: Secret
@@ -33,7 +33,8 @@ class ManifestsTest {
 
   private static final String CLAIM =
       """
-      {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {volumeName: disk}}
+      {apiVersion: v1, kind: PersistentVolumeClaim, spec: {volumeName: disk},
+        metadata: {name: a, annotations: {pv.kubernetes.io/bound-by-controller: "yes"}}}
       """;
 
   private static final String VOLUME =
@@ -91,9 +92,9 @@ class ManifestsTest {
     Manifests manifests = new Manifests(true);
     List<KubernetesObject> objects = Stored.objects(SHOP);
     manifests.addExisting(objects.getFirst());
-    manifests.add(objects.getLast());
+    manifests.add(objects.getLast(), 0);
 
-    assertThat(manifests.documents())
+    assertThat(Stored.documents(manifests))
         .containsExactly(
             """
             apiVersion: v1
@@ -109,9 +110,9 @@ class ManifestsTest {
   @Test
   void podWithoutItsControllerIsKept() {
     Manifests manifests = new Manifests(true);
-    manifests.add(Stored.objects(SHOP).get(3));
+    manifests.add(Stored.objects(SHOP).get(3), 0);
 
-    assertThat(manifests.documents()).hasSize(1);
+    assertThat(Stored.documents(manifests)).hasSize(1);
   }
 
   @ParameterizedTest
@@ -127,6 +128,7 @@ class ManifestsTest {
                 status: {phase: Failed}
                 """
                     .formatted(restartPolicy)))
+        .filteredOn(document -> !document.startsWith("# Left out, because it had finished"))
         .hasSize(kept);
   }
 
@@ -141,29 +143,107 @@ class ManifestsTest {
 
   @Test
   void claimLosesAVolumeWhoseDiskIsDeleted() {
-    assertThat(Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete")))
-        .singleElement()
-        .asString()
+    assertThat(String.join("", Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete"))))
+        .contains("a new, empty one", "its disk was deleted with it: PersistentVolume disk")
         .doesNotContain("volumeName");
   }
 
-  /** It is bound to the uid of the deleted claim. */
   @Test
-  void claimLosesAVolumeThatStillExists() {
+  void claimKeepsAVolumeThatWasRetained() {
     Manifests manifests = new Manifests(true);
-    Stored.objects(CLAIM).forEach(manifests::add);
-    Stored.objects(VOLUME.formatted("Retain")).forEach(manifests::addExisting);
+    Stored.objects(CLAIM).forEach(each -> manifests.add(each, 0));
+    Stored.objects(VOLUME.formatted("Retain").replace("deletionTimestamp", "creationTimestamp"))
+        .forEach(manifests::addExisting);
 
-    assertThat(manifests.documents()).singleElement().asString().doesNotContain("volumeName");
+    assertThat(Stored.documents(manifests))
+        .singleElement()
+        .asString()
+        .contains("volumeName: disk", "claimRef");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "example.com/v1, Cluster",
+    "apps.kruise.io/v1beta1, StatefulSet",
+    "apps/v1, Deployment"
+  })
+  void objectsStayUnlessAControllerOfKubernetesCreatesTheirKind(String version, String kind) {
+    String objects =
+        """
+        {apiVersion: %1$s, kind: %2$s, metadata: {name: a, uid: owner}}
+        ---
+        {apiVersion: v1, kind: Pod,
+          metadata: {name: b, ownerReferences: [{apiVersion: %1$s, kind: %2$s, name: a, uid: owner, controller: true}]}}
+        """
+            .formatted(version, kind);
+
+    assertThat(Stored.manifests(objects))
+        .hasSize(2)
+        .first()
+        .asString()
+        .contains("a second run adds");
+  }
+
+  @Test
+  void everyObjectHasAnEntry() {
+    Manifests manifests = new Manifests(true);
+    Stored.objects(SHOP).forEach(each -> manifests.add(each, 0));
+
+    assertThat(Stored.all(manifests))
+        .map(each -> Objects.requireNonNull(each.entry()))
+        .map(entry -> Manifest.title(entry) + " " + entry.getFate())
+        .containsExactlyInAnyOrder(
+            "Shop a INCLUDED",
+            "Secret a INCLUDED",
+            "Deployment a INCLUDED",
+            "ReplicaSet a-1 GENERATED",
+            "Pod a-1-1 GENERATED");
+  }
+
+  @Test
+  void limitsAndPoliciesComeAfterWhatTheyCouldRefuse() {
+    List<String> documents =
+        Stored.manifests(
+            """
+            {apiVersion: kyverno.io/v1, kind: Policy, metadata: {name: a}}
+            ---
+            {apiVersion: v1, kind: ResourceQuota, metadata: {name: a}}
+            ---
+            {apiVersion: v1, kind: LimitRange, metadata: {name: a}, spec: {limits: [{default: {cpu: 1}, max: {cpu: 2}}]}}
+            ---
+            {apiVersion: v1, kind: Namespace, metadata: {name: a, labels: {pod-security.kubernetes.io/enforce: restricted}}}
+            ---
+            {apiVersion: zoo.example.com/v1, kind: Zebra, metadata: {name: a}}
+            ---
+            {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}
+            ---
+            {apiVersion: v1, kind: Pod, metadata: {name: a}}
+            """);
+
+    assertThat(documents.stream().map(document -> Stored.objects(document).getFirst().kind()))
+        .containsExactly(
+            "Namespace",
+            "Pod",
+            "LimitRange",
+            "Deployment",
+            "Zebra",
+            "LimitRange",
+            "ResourceQuota",
+            "Namespace",
+            "Policy");
+    assertThat(String.join("", documents.subList(0, 5)))
+        .contains("default:")
+        .doesNotContain("max:", "restricted");
+    assertThat(String.join("", documents.subList(5, 9))).contains("max:", "restricted");
   }
 
   @Test
   void hiddenSecretsSayWhyTheyAreRejected() {
     Manifests manifests = new Manifests(false);
     Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
-        .forEach(manifests::add);
+        .forEach(each -> manifests.add(each, 0));
 
-    assertThat(manifests.documents())
+    assertThat(Stored.documents(manifests))
         .containsExactly(
             """
             # The values are hidden. kube-apiserver refuses this Secret without them.
@@ -189,11 +269,12 @@ class ManifestsTest {
             data: {token: c3Vy}
             """
                 .formatted("a".repeat(101)))
-        .forEach(manifests::add);
+        .forEach(each -> manifests.add(each, 0));
 
-    assertThat(manifests.documents())
+    assertThat(Stored.documents(manifests))
         .containsExactly(
             """
+            # It gets a new token. The old one is no longer valid.
             # Left out: annotations of this Secret that may hold its values.
             apiVersion: v1
             kind: Secret
@@ -209,13 +290,16 @@ class ManifestsTest {
   void whatCannotBeDecodedIsNamed() {
     Manifests manifests = new Manifests(true);
     Stream.of("k8s:enc:aescbc:v1:key1:a", "k8s:enc:aescbc:v1:key1:b", "k8s\0\n\t\n\2v1\22\3A\nc")
-        .map(value -> Objects.requireNonNull(KubernetesObject.of(ByteString.copyFromUtf8(value))))
-        .forEach(manifests::add);
+        .map(ByteString::copyFromUtf8)
+        .map(value ->
+            Objects.requireNonNull(KubernetesObject.of(value.substring(value.size() - 1), value)))
+        .forEach(each -> manifests.add(each, 0));
 
-    assertThat(manifests.documents())
+    assertThat(Stored.documents(manifests))
         .containsExactly(
-            "# Left out, because Rowan can't decode it: v1 A?c \n",
-            "# Left out: 2 objects that kube-apiserver has encrypted with aescbc:v1:key1.\n");
+            "# Left out, because Rowan can't decode it: c\n",
+            "# Left out, because it is encrypted with aescbc:v1:key1: a\n",
+            "# Left out, because it is encrypted with aescbc:v1:key1: b\n");
   }
 
   @ParameterizedTest
@@ -225,13 +309,10 @@ class ManifestsTest {
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: kube-root-ca.crt}}",
         "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}",
         "{apiVersion: v1, kind: Service, metadata: {name: kubernetes, namespace: default}}",
-        "{apiVersion: v1, kind: Pod, metadata: {name: a}, status: {phase: Succeeded}}",
         "{apiVersion: v1, kind: Pod,"
             + " metadata: {name: a, annotations: {kubernetes.io/config.mirror: b}}}",
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata:"
             + " {name: db-0-scratch, ownerReferences: [{kind: Pod, uid: b, controller: true}]}}",
-        "{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata:"
-            + " {name: a-token-x2b5c, annotations: {kubernetes.io/service-account.name: a}}}",
         "{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: a, labels:"
             + " {endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}}}",
         "{apiVersion: apiregistration.k8s.io/v1, kind: APIService,"

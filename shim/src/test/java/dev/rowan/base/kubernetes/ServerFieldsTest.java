@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ServerFieldsTest {
   @Test
@@ -31,6 +32,7 @@ class ServerFieldsTest {
                   - example.com/close
                   - resources-finalizer.argocd.argoproj.io
                   labels: {d: e}
+                  managedFields: [{manager: operator, subresource: status}]
                   annotations: {kubectl.kubernetes.io/last-applied-configuration: "{}"}
                 spec: {open: true}
                 status: {open: true}
@@ -61,17 +63,15 @@ class ServerFieldsTest {
         "v1 Service"
             + "| spec: {clusterIP: 10.0.0.1, clusterIPs: [10.0.0.1], ports: [{nodePort: 30000}]}"
             + "| spec: {ports: [{nodePort: 30000}]}",
-        "v1 Service | spec: {clusterIP: None, clusterIPs: [None]} | spec: {clusterIP: None}",
+        "v1 Service | spec: {clusterIP: None, clusterIPs: [None]} | spec: {clusterIP: None, clusterIPs: [None]}",
         "v1 Namespace | spec: {finalizers: [kubernetes]} | ",
         "v1 PersistentVolume"
             + "| spec: {claimRef: {name: a, namespace: b, uid: c, resourceVersion: '1'}}"
             + "| spec: {claimRef: {name: a, namespace: b}}",
-        "v1 PersistentVolumeClaim | spec: {volumeName: gone} | spec: {}",
+        "v1 PersistentVolumeClaim | spec: {volumeName: chosen} | spec: {volumeName: chosen}",
         "v1 Node"
             + "| spec: {taints: [{key: node.kubernetes.io/unreachable}, {key: gpu}]}"
             + "| spec: {taints: [{key: gpu}]}",
-        "v1 ServiceAccount"
-            + "| secrets: [{name: a-token-x2b5c}, {name: mine}] | secrets: [{name: mine}]",
         "v1 Secret"
             + "| {type: kubernetes.io/service-account-token, data: {token: YQ==}}"
             + "| type: kubernetes.io/service-account-token",
@@ -96,6 +96,44 @@ class ServerFieldsTest {
     assertThat(manifest(object(kind, before)))
         .isEqualTo(
             Stored.objects(object(kind, after == null ? "{}" : after)).getFirst().toYaml(true));
+  }
+
+  /** Without managers, nobody knows whether a field was chosen. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "[{manager: helm, fieldsV1: {'f:spec': {'f:clusterIP': {}, 'f:nodeName': {}}}}]",
+        "[]"
+      })
+  void chosenFieldsStay(String managers) {
+    String object =
+        "{apiVersion: v1, kind: %s, metadata: {name: a, managedFields: %s}, spec: {%s}}";
+
+    assertThat(manifest(object.formatted("Service", managers, "clusterIP: 10.96.0.53")))
+        .contains("10.96.0.53");
+    assertThat(manifest(object.formatted("Pod", managers, "nodeName: gpu-1"))).contains("gpu-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "v1 Service | spec: {clusterIP: 10.0.0.1} | new cluster IP",
+        "v1 Pod | spec: {nodeName: a} | scheduled again",
+        "v1 Pod | spec: {ephemeralContainers: []} | ephemeral containers",
+        "v1 Secret | type: kubernetes.io/service-account-token | new token",
+        "batch/v1 Job | {spec: {}, status: {conditions: [{type: Failed, status: \"True\"}]}} | suspended"
+      })
+  void changesAreNamed(String kind, String fields, String words) {
+    assertThat(Stored.manifests(object(kind, fields)).getFirst().lines().findFirst().orElseThrow())
+        .startsWith("# ")
+        .contains(words);
+  }
+
+  @Test
+  void aStatusWithoutASubresourceIsData() {
+    assertThat(manifest(object("example.com/v1 Widget", "status: {note: kept}")))
+        .contains("note: kept");
   }
 
   @Test
@@ -124,7 +162,7 @@ class ServerFieldsTest {
                 """
                 apiVersion: v1
                 kind: Pod
-                metadata: {name: a}
+                metadata: {name: a, managedFields: [{manager: kubectl}]}
                 spec:
                   nodeName: node-1
                   priority: 0
@@ -163,11 +201,11 @@ class ServerFieldsTest {
   private static String object(String kind, String fields) {
     String[] type = kind.split(" ", -1);
     String inner = fields.startsWith("{") ? fields.substring(1, fields.length() - 1) : fields;
-    return "{apiVersion: %s, kind: %s, metadata: {name: a}%s}"
+    return "{apiVersion: %s, kind: %s, metadata: {name: a, managedFields: [{manager: kubectl}]}%s}"
         .formatted(type[0], type[1], inner.isEmpty() ? "" : ", " + inner);
   }
 
   private static String manifest(String yaml) {
-    return String.join("---\n", Stored.manifests(yaml));
+    return String.join("---\n", Stored.manifests(yaml)).replaceAll("(?m)^# .*\n", "");
   }
 }

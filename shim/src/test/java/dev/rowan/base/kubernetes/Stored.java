@@ -25,7 +25,18 @@ final class Stored {
   /** The manifests of the objects of a YAML stream, with the values of Secrets. */
   static List<String> manifests(String yaml) {
     Manifests manifests = new Manifests(true);
-    objects(yaml).forEach(manifests::add);
-    return manifests.documents().toList();
+    objects(yaml).forEach(each -> manifests.add(each, 0));
+    return documents(manifests);
+  }
+
+  /** The documents and comments of a file. */
+  static List<String> documents(Manifests manifests) {
+    return all(manifests).stream().map(Manifest::yaml).filter(yaml -> !yaml.isEmpty()).toList();
+  }
+
+  static List<Manifest> all(Manifests manifests) {
+    List<Manifest> all = new ArrayList<>();
+    manifests.iterator().forEachRemaining(all::add);
+    return all;
   }
 }

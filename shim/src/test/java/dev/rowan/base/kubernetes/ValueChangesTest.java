@@ -1,8 +1,7 @@
-package dev.rowan.cli.inspect;
+package dev.rowan.base.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.base.kubernetes.Extremes;
 import org.junit.jupiter.api.Test;
 
 class ValueChangesTest {

@@ -57,12 +57,21 @@ class HistoryManifestsTest {
         .build();
   }
 
+  /** The documents and comments of a file. */
+  static List<String> documents(ManifestFile file) {
+    StringBuilder yaml = new StringBuilder();
+    while (!file.isComplete()) {
+      yaml.append(file.nextPart().getYaml());
+    }
+    return yaml.isEmpty() ? List.of() : List.of(yaml.toString().split("(?m)^---\n", -1));
+  }
+
   private static List<String> read(HistoryManifests manifests) throws Exception {
     boolean more;
     do {
       more = manifests.readPage();
     } while (more);
-    return manifests.documents().toList();
+    return documents(manifests.file());
   }
 
   @Test
@@ -72,7 +81,7 @@ class HistoryManifestsTest {
     store.put(KEY, configMap("last"));
     store.delete(KEY);
 
-    assertThat(past.manifests(deleted()))
+    assertThat(documents(past.manifests(deleted())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: last"));
   }
@@ -83,7 +92,7 @@ class HistoryManifestsTest {
         KEY, "apiVersion: v1\ndata:\n  a: c3Vy\nkind: Secret\nmetadata:\n  name: a\n  uid: u\n");
     store.delete(KEY);
 
-    assertThat(past.manifests(deleted()))
+    assertThat(documents(past.manifests(deleted())))
         .singleElement()
         .asString()
         .endsWith("data:\n  a: (hidden)\nkind: Secret\nmetadata:\n  name: a\n");
@@ -101,10 +110,10 @@ class HistoryManifestsTest {
     int objectsKib = allKib - memory.availablePermits();
 
     ManifestFile file = manifests.file();
-    ByteString sent = ByteString.copyFromUtf8(file.nextPart());
+    ByteString sent = file.nextPart().getYamlBytes();
     assertThat(allKib - memory.availablePermits()).isGreaterThan(objectsKib + 2000);
     while (!file.isComplete()) {
-      ByteString part = ByteString.copyFromUtf8(file.nextPart());
+      ByteString part = file.nextPart().getYamlBytes();
       assertThat(part.size()).isLessThan(1 << 20);
       sent = sent.concat(part);
     }
@@ -115,14 +124,18 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void aCommentCountsObjectsInCbor() throws Exception {
+  void aCommentNamesObjectsInCbor() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("cbor")).open(true)) {
       Batches batches = new Batches(log.head());
       log.append(
           batches.next(batches.put(ByteString.copyFromUtf8(KEY), ByteString.fromHex("d9d9f7a0"))));
 
-      assertThat(HistoryStore.of(log).manifests(deleted().toBuilder().clearDeletedSince().build()))
-          .containsExactly("# Left out: 1 objects in CBOR, which Rowan can't decode.\n");
+      assertThat(
+              documents(
+                  HistoryStore.of(log)
+                      .manifests(deleted().toBuilder().clearDeletedSince().build())))
+          .containsExactly(
+              "# Left out, because it is in CBOR, which Rowan can't decode: " + KEY + "\n");
     }
   }
 
@@ -132,7 +145,7 @@ class HistoryManifestsTest {
     store.delete(KEY);
     store.put(KEY, configMap("last"));
 
-    assertThat(past.manifests(deleted())).isEmpty();
+    assertThat(documents(past.manifests(deleted()))).isEmpty();
   }
 
   @Test
@@ -144,10 +157,10 @@ class HistoryManifestsTest {
     store.delete(KEY);
     HistoryManifestsRequest.Builder request = deleted().toBuilder();
 
-    assertThat(past.manifests(request.setAt(revision(deletion)).build()))
+    assertThat(documents(past.manifests(request.setAt(revision(deletion)).build())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: first"));
-    assertThat(past.manifests(request.setAt(revision(deletion - 1)).build())).isEmpty();
+    assertThat(documents(past.manifests(request.setAt(revision(deletion - 1)).build()))).isEmpty();
   }
 
   private static Moment revision(long revision) {
@@ -173,10 +186,10 @@ class HistoryManifestsTest {
             .build();
 
     store.put(deployment, object("Deployment", named("web", "d2"), ""));
-    assertThat(past.manifests(deleted)).isEmpty();
+    assertThat(documents(past.manifests(deleted))).isEmpty();
 
     store.put(replicaSet, object("ReplicaSet", named("web-1", "r2"), ""));
-    assertThat(past.manifests(deleted)).isEmpty();
+    assertThat(documents(past.manifests(deleted))).isEmpty();
   }
 
   private static String named(String name, String uid) {
@@ -217,7 +230,7 @@ class HistoryManifestsTest {
     HistoryManifestsRequest now =
         HistoryManifestsRequest.newBuilder().setKey(ByteString.copyFromUtf8(pod)).build();
 
-    assertThat(past.manifests(now))
+    assertThat(documents(past.manifests(now)))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("uid: r1"));
   }
@@ -249,7 +262,7 @@ class HistoryManifestsTest {
     store.put(KEY, object("Pod", pod, "kept"));
     store.delete(KEY);
 
-    assertThat(past.manifests(deleted()))
+    assertThat(documents(past.manifests(deleted())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: kept"));
   }
@@ -258,7 +271,7 @@ class HistoryManifestsTest {
   void allCollectionsTogetherHaveALimit() throws Exception {
     store.put(KEY, configMap("x".repeat(2 << 10)));
     store.delete(KEY);
-    Semaphore memory = new Semaphore(3);
+    Semaphore memory = new Semaphore(7);
     HistoryManifests first = new HistoryManifests(past, deleted(), _ -> true, memory);
     assertThat(read(first)).hasSize(1);
 

@@ -10,6 +10,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SearchTest {
   private static final int KEYS = 2 * History.SEARCHED_MAX + 500;
   private static final KeysWanted SHOP =
-      KeysWanted.filtered(KeyRange.all(), ByteString.EMPTY, "shop");
+      KeysWanted.filtered(KeyRange.all(), KeyFilter.newBuilder().setNamespace("shop").build());
 
   /** Each key is created, and most are updated. Of the shop's, every second one stays as it is. */
   private static final List<LogRow> rows = new ArrayList<>();

@@ -5,10 +5,12 @@ import static dev.rowan.base.kubernetes.Extremes.protobuf;
 import static dev.rowan.base.kubernetes.Extremes.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.ControlCharacters;
 import dev.rowan.base.kubernetes.Extremes;
 import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.Manifest;
 import dev.rowan.base.kubernetes.Manifests;
 import dev.rowan.base.kubernetes.RelatedNames;
 import dev.rowan.fuzz.FuzzContract;
@@ -95,10 +97,10 @@ class ValueTextFuzzTest extends FuzzContract {
       manifests.skip(value, value);
     } else {
       var _ = RelatedNames.of(object);
-      manifests.add(object);
+      manifests.add(object, 0);
     }
-    manifests
-        .documents()
+    Streams.stream(manifests.iterator())
+        .map(Manifest::yaml)
         .map(yaml -> yaml.replace('\n', ' ').replace('\t', ' '))
         .forEach(yaml -> assertThat(ControlCharacters.replace(yaml, _ -> "")).isEqualTo(yaml));
   }

@@ -1,36 +1,65 @@
-// What changed below a prefix between two moments, and what was deleted.
+// What changed below a prefix between two moments.
 
 import {OUT_OF_RANGE, call, moment} from './api.js';
+import {activity} from './activity.js';
 import {show} from './bytes.js';
-import {h, keyText, momentText, notice, timeText} from './elements.js';
-import {count, size} from './format.js';
+import {h, momentText, notice, timeText} from './elements.js';
+import {explain, whatChanged} from './explain.js';
+import {count} from './format.js';
 import {noteOldest, sinceField} from './moment.js';
-import {sameKeys} from './place.js';
-import {heading, keyLink, pages, range, scopeForm, searchOn} from './scope.js';
-import {undelete} from './undelete.js';
+import {change} from './place.js';
+import {hasObjects, keyCells, keyHeads, kindOfChange, timeHead} from './rows.js';
+import {heading, keyLink, noiseField, pages, quietRange, scopeForm, searchOn} from './scope.js';
 
 const PAGE = 100;
 
 export async function changes(place, signal) {
-  return list(place, signal, false);
-}
-
-export async function deletions(place, signal) {
-  return list(place, signal, true);
-}
-
-async function list(place, signal, deletionsOnly) {
   const {below = '', at, page = ''} = place.values;
-  const wanted = range(place);
-  let {since} = place.values;
-  const ask = ({page: after}) => {
-    const [beforeRevision, ...beforeKey] = after.split(':');
-    return call('history/changes', {
-      ...wanted, since: moment(since), until: moment(at), limit: PAGE, deletions_only: deletionsOnly,
-      ...(after && {before_revision: beforeRevision, before_key: btoa(beforeKey.join(':'))}),
-    }, signal);
+  const {answer, request, ask, remark} = await firstPage(place, {limit: PAGE}, signal);
+  const rows = answer.rows ?? [];
+  const nothing = `Nothing ${page ? 'else ' : ''}was changed in this time.`;
+  const cells = rows.map(row => h('td', {class: 'told'}, whatChanged(row)));
+  explain(request, rows, signal, () => rows.forEach((row, i) => cells[i].replaceChildren(whatChanged(row))));
+  return {
+    title: `Changes ${show(below)}`,
+    shown: at && moment(at),
+    content: [
+      heading(place, 'Changes'),
+      chart(place, signal),
+      scopeForm(place, sinceField(place), noiseField(place)),
+      remark,
+      rows.length === 0 && answer.more
+        ? searchOn(place, nextPage(answer), ask, nextPage, nothing)
+        : h('p', {class: 'quiet', id: 'summary'}, rows.length > 0
+          ? `${count(rows.length, 'change')}${answer.more || page ? ' on this page' : ''}, newest first`
+          : nothing),
+      rows.length > 0 && table(place, rows, cells),
+      pages(place, page && {page: ''}, rows.length > 0 && nextPage(answer)),
+    ],
   };
-  const next = found => found.more && {page: `${found.before_revision}:${atob(found.before_key ?? '')}`};
+}
+
+export function chart(place, signal) {
+  return activity(place.values.at, at => { location.hash = change(place, {at, page: ''}); }, signal);
+}
+
+/**
+ * Reads the changes of a place.
+ *
+ * @param fields further fields of the request
+ * @returns the answer, its request, `ask` for other pages, and a remark if the history is too short
+ */
+export async function firstPage(place, fields, signal) {
+  const {at, until = at, page = ''} = place.values;
+  let {since} = place.values;
+  const requestFor = after => {
+    const [beforeRevision, ...beforeKey] = after.split(':');
+    return {
+      ...quietRange(place), ...fields, since: moment(since), until: moment(until),
+      ...(after && {before_revision: beforeRevision, before_key: btoa(beforeKey.join(':'))}),
+    };
+  };
+  const ask = values => call('history/changes', requestFor(values.page), signal);
   let answer;
   try {
     answer = await ask({page});
@@ -43,51 +72,28 @@ async function list(place, signal, deletionsOnly) {
     answer = await ask({page});
   }
   noteOldest(answer);
-  const rows = answer.rows ?? [];
-  const nothing = `Nothing ${page ? 'else ' : ''}was ${deletionsOnly ? 'deleted' : 'changed'} in this time.`;
-  return {
-    title: `${deletionsOnly ? 'Deleted' : 'Changes'} ${show(below)}`,
-    shown: at && moment(at),
-    content: [
-      heading(place, deletionsOnly ? 'Deleted' : 'Changes'),
-      scopeForm(place, sinceField(place)),
-      deletionsOnly && rows.length > 0 && undelete(
-        {...wanted, deleted_since: moment(since) ?? {}, at: moment(at)},
-        place.values.namespace || below, since || at || String(answer.header.revision),
-        ['were deleted', since && ` since ${momentText(since)}`, at && ` up to ${momentText(at)}`,
-          ' and are missing now, as they were last'], signal),
-      place.values.since && !since && notice('', `The history does not know all changes since ${momentText(place.values.since)}. These are those that it has.`),
-      rows.length === 0 && answer.more
-        ? searchOn(place, next(answer), ask, next, nothing)
-        : h('p', {class: 'quiet', id: 'summary'}, rows.length > 0
-          ? `${count(rows.length, deletionsOnly ? 'deletion' : 'change')}${answer.more || page ? ' on this page' : ''}, newest first`
-          : nothing),
-      rows.length > 0 && table(place, rows, deletionsOnly),
-      pages(place, page && {page: ''}, rows.length > 0 && next(answer)),
-    ],
-  };
+  const remark = Boolean(place.values.since) && !since
+    && notice('', `The history does not know all changes since ${momentText(place.values.since)}. These are those that it has.`);
+  return {answer, request: requestFor(page), ask, remark};
 }
 
-function table(place, rows, deletionsOnly) {
-  return h('table', {class: 'list'},
-    h('thead', {}, h('tr', {},
-      h('th', {}, 'Time'),
-      !deletionsOnly && h('th', {}, 'Change'),
-      h('th', {}, 'Key'),
-      h('th', {class: 'number wide'}, 'Size'),
-      deletionsOnly && h('th', {}, 'Keys'))),
-    h('tbody', {}, rows.map(row => {
+/** The values of the URL for the page after an answer; false after the last one. */
+export function nextPage(answer) {
+  return Boolean(answer.more) && {page: `${answer.before_revision}:${atob(answer.before_key ?? '')}`};
+}
+
+function table(place, rows, cells) {
+  const asObjects = hasObjects(rows.map(row => atob(row.kv.key)));
+  return h('table', {class: 'list stacked'},
+    h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(asObjects), h('th', {}, 'What, and by whom'))),
+    h('tbody', {}, rows.map((row, i) => {
       const key = atob(row.kv.key);
       const revision = Number(row.kv.mod_revision);
-      const kind = row.deleted ? 'deleted' : Number(row.kv.version) === 1 ? 'created' : 'changed';
-      const target = {rev: revision, with: kind === 'changed' ? revision - 1 : ''};
+      const kind = kindOfChange(row);
       return h('tr', {},
         h('td', {class: 'time'}, timeText(row.time_ms, 'short')),
-        !deletionsOnly && h('td', {}, h('span', {class: `kind ${kind}`}, kind)),
-        h('td', {class: 'main'}, h('a', {href: keyLink(place, key, target)}, keyText(key, place.values.below))),
-        h('td', {class: 'number wide'}, size(row.value_bytes ?? 0)),
-        deletionsOnly && h('td', {class: 'time'},
-          h('a', {href: sameKeys({...place, values: {...place.values, at: revision - 1}}, 'keys'), 'aria-label': `The keys just before this deletion, at revision ${revision - 1}`}, 'just before')));
+        h('td', {}, h('span', {class: `kind ${kind}`}, kind)),
+        keyCells(place, key, keyLink(place, key, {rev: revision, with: kind === 'changed' ? revision - 1 : ''}), asObjects),
+        cells[i]);
     })));
 }
-

@@ -38,7 +38,7 @@ export function time(millis) {
   return local(millis).replace('T', ' ');
 }
 
-/** Local time as fields of forms have it: 2026-12-24T03:10:12. */
+/** Local time without a space: 2026-12-24T03:10:12. */
 export function local(millis) {
   const date = new Date(Number(millis));
   const shifted = new Date(date.getTime() - date.getTimezoneOffset() * 60000);

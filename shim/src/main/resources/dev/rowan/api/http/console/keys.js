@@ -2,9 +2,10 @@
 
 import {call, moment} from './api.js';
 import {show} from './bytes.js';
-import {h, keyText, momentText, timeText} from './elements.js';
+import {h, timeText} from './elements.js';
 import {count, number, size} from './format.js';
 import {noteOldest} from './moment.js';
+import {hasObjects, keyCells, keyHeads} from './rows.js';
 import {undelete} from './undelete.js';
 import {heading, isFiltered, keyLink, pages, range, scopeForm, searchOn} from './scope.js';
 
@@ -27,9 +28,7 @@ export async function keys(place, signal) {
     content: [
       heading(place, 'Keys'),
       scopeForm(place),
-      at && rows.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'Bring back what is missing now'),
-        undelete({...wanted, at: moment(at)}, place.values.namespace || below, at,
-          ['existed at ', momentText(at), ' and are missing now'], signal)),
+      at && rows.length > 0 && missingNow(() => undelete({...wanted, at: moment(at)}, place.values.namespace || below, at, signal)),
       rows.length === 0 && answer.more
         ? searchOn(place, next(answer), ask, next, nothing)
         : h('p', {class: 'quiet', id: 'summary'}, rows.length > 0 ? summary(rows, answer, total, from) : nothing),
@@ -37,6 +36,13 @@ export async function keys(place, signal) {
       pages(place, from && {from: ''}, rows.length > 0 && next(answer)),
     ],
   };
+}
+
+/** A panel that is made when the user opens it, because it reads all values. */
+function missingNow(panel) {
+  const more = h('details', {class: 'more', toggle: () => more.childElementCount === 1 && more.append(panel())},
+    h('summary', {}, 'Bring back the objects that are missing now'));
+  return more;
 }
 
 /** How many keys there are, which the server knows without reading them; null if it doesn't. */
@@ -55,16 +61,17 @@ function summary(rows, answer, total, from) {
 }
 
 function table(place, rows) {
-  return h('table', {class: 'list'},
+  const asObjects = hasObjects(rows.map(row => atob(row.kv.key)));
+  return h('table', {class: 'list stacked'},
     h('thead', {}, h('tr', {},
-      h('th', {}, 'Key'),
+      keyHeads(asObjects),
       h('th', {class: 'number'}, 'Size'),
       h('th', {}, 'Last change'),
       h('th', {class: 'number wide', title: 'Changes since the key was created'}, 'Changes'))),
     h('tbody', {}, rows.map(row => {
       const key = atob(row.kv.key);
       return h('tr', {},
-        h('td', {class: 'main'}, h('a', {href: keyLink(place, key)}, keyText(key, place.values.below))),
+        keyCells(place, key, keyLink(place, key), asObjects),
         h('td', {class: 'number'}, size(row.value_bytes ?? 0)),
         h('td', {}, timeText(row.time_ms, 'ago')),
         h('td', {class: 'number wide'}, number(row.kv.version ?? 0)));

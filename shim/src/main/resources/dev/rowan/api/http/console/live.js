@@ -2,10 +2,11 @@
 
 import {Failure, UNAVAILABLE, UNREACHABLE, stream} from './api.js';
 import {below, show} from './bytes.js';
-import {h, keyText, notice, problem, timeText} from './elements.js';
+import {h, notice, problem, timeText} from './elements.js';
 import {count, size} from './format.js';
 import {reload} from './place.js';
-import {heading, keyLink, passes, scopeForm} from './scope.js';
+import {keyCells, keyHeads, timeHead} from './rows.js';
+import {heading, isKubernetes, keyLink, noiseField, passes, scopeForm} from './scope.js';
 
 const ROWS_MAX = 200;
 const RETRY_MS = 2000;
@@ -44,11 +45,12 @@ export async function live(place, signal) {
     title: `Live ${show(place.values.below ?? '')}`,
     content: [
       heading(place, 'Live'),
-      scopeForm(place, h('div', {class: 'field buttons'}, pause, clear)),
+      scopeForm(place, noiseField(place)),
+      h('div', {class: 'field buttons'}, pause, clear),
       place.values.at && notice('', 'Live changes are those of now, not of the past.'),
       status, error,
-      h('table', {class: 'list'},
-        h('thead', {}, h('tr', {}, h('th', {}, 'Time'), h('th', {}, 'Change'), h('th', {}, 'Key'), h('th', {class: 'number'}, 'Size'))),
+      h('table', {class: 'list stacked'},
+        h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(isKubernetes(place)), h('th', {class: 'number'}, 'Size'))),
         body),
     ],
   };
@@ -126,6 +128,6 @@ function row(place, event) {
   return h('tr', {},
     h('td', {class: 'time'}, timeText(event.time, 'short')),
     h('td', {}, h('span', {class: `kind ${kind}`}, kind)),
-    h('td', {class: 'main'}, h('a', {href: keyLink(place, event.key, target)}, keyText(event.key, place.values.below))),
+    keyCells(place, event.key, keyLink(place, event.key, target), isKubernetes(place)),
     h('td', {class: 'number'}, event.deleted ? '' : size(event.bytes)));
 }

@@ -1,14 +1,16 @@
 // Shows the view that the URL names, and what all views have in common.
 
 import {logout, user} from './api.js';
-import {changes, deletions} from './changes.js';
+import {changes} from './changes.js';
 import {flat, h, problem} from './elements.js';
+import {incident, incidents} from './incidents.js';
 import {keys} from './keys.js';
 import {live} from './live.js';
 import {loginForm} from './login.js';
 import {momentButton, pastSign} from './moment.js';
 import {hideSecrets, object} from './object.js';
-import {link, parse, sameKeys} from './place.js';
+import {change, link, parse, replace, sameKeys} from './place.js';
+import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
 import {store} from './store.js';
 
@@ -16,9 +18,10 @@ const VIEWS = {
   '': {label: 'Store', show: store},
   keys: {label: 'Keys', show: keys},
   changes: {label: 'Changes', show: changes},
-  deleted: {label: 'Deleted', show: deletions},
+  deleted: {label: 'Deleted', show: incidents},
   live: {label: 'Live', show: live},
   key: {show: object},
+  incident: {show: incident},
 };
 
 /** Time after which somebody notices a wait. */
@@ -50,6 +53,13 @@ async function render() {
     page = await view.show(place, calls.signal);
   } catch (error) {
     if (calls.signal.aborted) {
+      return;
+    }
+    const own = view.label && !place.values.below && /permission denied/.test(error.message)
+      && (await ownPrefixes().catch(() => []))[0];
+    if (own && !calls.signal.aborted) {
+      // A restricted user starts at their own keys.
+      replace(change(place, {below: own}));
       return;
     }
     if (error.needsLogin) {

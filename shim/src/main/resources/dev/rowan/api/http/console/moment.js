@@ -1,9 +1,10 @@
 // The moment at which the console shows the store: the button, the dialog that changes it, and the
 // sign that it isn't now.
 
+import {activity} from './activity.js';
 import {isRevision} from './api.js';
 import {field, flat, h, momentText, timeText} from './elements.js';
-import {local, zone} from './format.js';
+import {time, zone} from './format.js';
 import {change} from './place.js';
 
 const MINUTE = 60000;
@@ -26,13 +27,24 @@ function inUrl(millis) {
   return new Date(millis).toISOString().replace(/\.\d+/, '');
 }
 
+/** The milliseconds of a local time as the pages show it; NaN for other texts. */
 function fromLocal(value) {
-  return inUrl(new Date(value).getTime());
+  const [, day, clock = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?$/.exec(value.trim()) ?? [];
+  return new Date(`${day}T${clock}`).getTime();
 }
 
 /** The end of a second. Pages show times without milliseconds, and all changes of that second count. */
 function endOf(value) {
-  return new Date(new Date(value).getTime() + 999).toISOString();
+  return new Date(fromLocal(value) + 999).toISOString();
+}
+
+/** A field for a time. The browser's own would have another format than the pages. */
+function timeInput(attributes) {
+  const input = h('input', {
+    class: 'when', placeholder: 'YYYY-MM-DD hh:mm:ss', autocomplete: 'off', ...attributes,
+    input: () => input.setCustomValidity(Number.isNaN(fromLocal(input.value)) ? `Write a time like ${time(Date.now())}.` : ''),
+  });
+  return input;
 }
 
 export function momentButton(place) {
@@ -64,10 +76,7 @@ function choose(place) {
     location.hash = change(place, {at, from: '', page: '', rev: '', with: ''});
   };
   const {at} = place.values;
-  const time = h('input', {
-    id: 'at-time', type: 'datetime-local', step: 1, required: true,
-    value: local(timeOf(at)),
-  });
+  const clock = timeInput({id: 'at-time', required: true, value: time(timeOf(at))});
   const revision = h('input', {
     id: 'at-revision', inputmode: 'numeric', pattern: '[0-9]+', required: true, autocomplete: 'off',
     title: 'A number', value: isRevision(at) ? at : '',
@@ -78,16 +87,16 @@ function choose(place) {
   };
   dialog.replaceChildren(...flat([
     h('h2', {id: 'dialog-title'}, 'Which moment do you want to see?'),
+    activity(at, go),
     h('div', {class: 'choices'},
       h('button', {type: 'button', class: at ? '' : 'chosen', click: () => go('')}, 'Now'),
       AGO.map(([minutes, label]) =>
         h('button', {type: 'button', click: () => go(before(minutes))}, label))),
-    h('form', {class: 'row', submit: form(time, endOf)},
-      field('at-time', `Time (${zone()})`, time), h('button', {}, 'Show this time')),
+    h('form', {class: 'row', submit: form(clock, endOf)},
+      field('at-time', `Time (${zone()})`, clock), h('button', {}, 'Show this time')),
     h('form', {class: 'row', submit: form(revision, value => value)},
       field('at-revision', 'Revision', revision), h('button', {}, 'Show this revision')),
-    oldest && h('p', {class: 'quiet'}, 'The history is complete from ',
-      Number(oldest.time_ms) ? [timeText(oldest.time_ms, 'exact'), ' on.'] : `revision ${oldest.revision} on.`),
+    oldest && h('p', {class: 'quiet', id: 'oldest'}, `The history is complete from revision ${oldest.revision} on.`),
     h('p', {class: 'end'}, h('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))]));
   dialog.showModal();
 }
@@ -102,16 +111,12 @@ export function noteOldest(answer) {
 /** A field for the moment since which changes are listed. */
 export function sinceField(place) {
   const {since} = place.values;
-  // Fields leave out seconds that are 0.
-  const shown = since && !isRevision(since) ? local(Date.parse(since)).replace(/:00$/, '') : '';
+  const shown = since && !isRevision(since) ? time(Date.parse(since)) : '';
   const go = value => { location.hash = change(place, {since: value, page: ''}); };
-  const apply = () => input.value && input.value !== shown && go(fromLocal(input.value));
-  const input = h('input', {
-    id: 'since', type: 'datetime-local', step: 1, value: shown,
-    keydown: event => event.key === 'Enter' && apply(),
-  });
+  const apply = () => input.value && input.value !== shown && input.reportValidity() && go(inUrl(fromLocal(input.value)));
+  const input = timeInput({id: 'since', value: shown, keydown: event => event.key === 'Enter' && apply()});
   return h('div', {class: 'field'},
-    h('label', {for: 'since'}, isRevision(since) ? `Since revision ${since}, or since` : 'Since'),
+    h('label', {for: 'since'}, isRevision(since) ? `Since revision ${since}, or since` : `Since (${zone()})`),
     h('div', {class: 'joined'}, input,
       h('button', {type: 'button', id: 'since-apply', click: apply}, 'Show'),
       since && h('button', {type: 'button', id: 'since-all', click: () => go('')}, 'All'),

@@ -2,14 +2,18 @@
 
 import {OUT_OF_RANGE, call, moment} from './api.js';
 import {fromHex, show, toArray, toText} from './bytes.js';
-import {KEY_CHARS_MAX, copyButton, download, h, keyText, notice, timeText} from './elements.js';
+import {KEY_CHARS_MAX, copyButton, download, h, notice, timeText} from './elements.js';
+import {explain} from './explain.js';
 import {number, size, time} from './format.js';
+import {objectOf, ownersOf, secretValues} from './kubernetes.js';
 import {noteOldest} from './moment.js';
 import {change, link, reload} from './place.js';
-import {undelete} from './undelete.js';
+import {isStatus, timeline} from './timeline.js';
+import {putBack, undelete} from './undelete.js';
 import {bytesView, diffView, indentJson, textView} from './value.js';
 
 const PAGE = 100;
+const DECODED_MAX = 100;
 const FORMS = {'': 'Readable', stored: 'As stored', hex: 'Bytes'};
 
 /** The key whose secret values are shown, until another view is. */
@@ -27,10 +31,9 @@ export async function object(place, signal) {
   const other = place.values.with;
   const form = as === '' || other ? 'TEXT' : 'RAW';
   const valueAt = revision => value(key, revision, form, signal);
+  const request = {key: btoa(key), until: moment(at), limit: PAGE, ...(page && {before_revision: page, before_key: btoa(key)})};
   const [answer, first, second] = await Promise.all([
-    call('history/changes', {
-      key: btoa(key), until: moment(at), limit: PAGE, ...(page && {before_revision: page, before_key: btoa(key)}),
-    }, signal),
+    call('history/changes', request, signal),
     valueAt(rev || at),
     other && ifKept(valueAt(other)),
   ]);
@@ -43,25 +46,41 @@ export async function object(place, signal) {
   const shown = (deleted && await ifKept(valueAt(revision - 1))) || first;
   // A change on another page of the timeline has no row here.
   const millis = selected ? selected.time_ms : first.at?.time_ms;
-  const context = {place, key, rows, revision, millis, shown, deleted, signal};
+  const before = deleted && await justBefore(key, revision, signal);
+  const context = {place, key, rows, revision, millis, shown, deleted, before, signal};
+  const changes = timeline(context, answer);
+  const views = tabs(context, other);
+  explain(request, rows, signal, () => {
+    changes.draw();
+    views.querySelector('#tab-Difference').href = differenceLink(context, other);
+  });
+  const named = objectOf(key);
   return {
     title: show(key),
     shown: rev ? undefined : first.at,
     content: [
       h('nav', {'aria-label': 'Folders', class: 'quiet'}, folders(place, key)),
-      h('h1', {tabindex: -1, id: 'title'}, show(key.slice(key.lastIndexOf('/') + 1)) || show(key)),
+      h('h1', {tabindex: -1, id: 'title'}, show(key.slice(key.lastIndexOf('/') + 1)) || show(key),
+        named?.name && h('small', {}, ` ${show(named.kind)}`, named.namespace && ` in ${show(named.namespace)}`)),
       !revision ? notice('', 'There is no such key, and the history has no changes of it.') :
         h('div', {class: 'object'},
           h('section', {'aria-label': 'Value', class: 'content'},
-            tabs(context, other),
+            views,
             secretNotice(shown, second, key),
             other && second ? difference(second, shown) : [
               other && notice('', `The history no longer has the value at revision ${other}, so there is no difference to show.`),
               whole(context, as),
             ]),
-          timeline(context, answer, other)),
+          changes.element),
     ],
   };
+}
+
+/** The revision before a deletion. If it was part of a namespace's deletion, the one before that began. */
+async function justBefore(key, revision, signal) {
+  const {rows = []} = await call('history/changes', {key: btoa(key), until: {revision}, limit: 1, explain: true}, signal);
+  const began = Number(rows[0]?.explanation?.before_namespace_deletion ?? 0);
+  return {revision: began || revision - 1, isOfNamespace: began > 0};
 }
 
 function folders(place, key) {
@@ -103,13 +122,19 @@ function difference(one, other) {
     : diffView(before.text, after.text, nothing);
 }
 
-function tabs({place, revision, rows}, other) {
-  const tab = (label, values, isShown) => h('a', {
-    id: `tab-${label}`, href: change(place, values), 'aria-current': isShown ? 'true' : null,
-  }, label);
+/** Unless the user has chosen a change, the difference is that of the last one beyond the status. */
+function differenceLink({place, revision, rows}, other) {
+  const newest = !place.values.rev && rows.find(row => !isStatus(row));
+  const chosen = newest && newest.kv.version !== '1' ? Number(newest.kv.mod_revision) : revision;
+  return change(place, {rev: chosen, with: other ?? chosen - 1, as: ''});
+}
+
+function tabs(context, other) {
+  const {place, revision, rows} = context;
+  const tab = (label, href, isShown) => h('a', {id: `tab-${label}`, href, 'aria-current': isShown ? 'true' : null}, label);
   return h('div', {class: 'tabs'},
-    tab('Value', {with: ''}, !other),
-    tab('Difference', {rev: revision, with: other ?? revision - 1, as: ''}, Boolean(other)),
+    tab('Value', change(place, {with: ''}), !other),
+    tab('Difference', differenceLink(context, other), Boolean(other)),
     other && h('span', {class: 'compare'},
       h('label', {for: 'with'}, 'from'), chooser(place, 'with', rows, other),
       h('label', {for: 'rev'}, 'to'), chooser(place, 'rev', rows, revision)));
@@ -143,7 +168,8 @@ function secretNotice(one, other, key) {
   }}, 'Show the values')));
 }
 
-function whole({place, key, shown, deleted, revision, millis, signal}, as) {
+function whole(context, as) {
+  const {place, key, shown, deleted, millis} = context;
   const row = shown.row;
   if (!row) {
     return notice('', 'The history has no value for this revision.');
@@ -162,7 +188,10 @@ function whole({place, key, shown, deleted, revision, millis, signal}, as) {
       fact('Revision', number(row.kv.mod_revision)),
       fact('Changes', number(row.kv.version ?? 0)),
       fact('Created at revision', number(row.kv.create_revision ?? 0)),
-      Number(row.kv.lease ?? 0) !== 0 && fact('Lease', BigInt.asUintN(64, BigInt(row.kv.lease)).toString(16))),
+      Number(row.kv.lease ?? 0) !== 0 && fact('Lease', BigInt.asUintN(64, BigInt(row.kv.lease)).toString(16)),
+      ownersOf(key, shown.text).map(owner => fact('Owner', h('a', {
+        href: owner.key ? link(place, 'key', {key: owner.key}) : link(place, 'keys', {below: owner.folder, text: '/' + owner.name}),
+      }, `${owner.kind} ${owner.name}`)))),
     h('div', {class: 'bar-of-tools'},
       h('span', {class: 'tabs small', role: 'group', 'aria-label': 'Show as'},
         Object.entries(FORMS).map(([form, label]) => h('a', {
@@ -178,9 +207,32 @@ function whole({place, key, shown, deleted, revision, millis, signal}, as) {
     hidden ? null
       : as === 'hex' || text === null ? bytesView(bytes)
         : text === '' ? h('p', {class: 'quiet'}, 'The value is empty.') : textView(text),
-    deleted && shown.text.startsWith('apiVersion: ') && undelete(
-      {key: btoa(key), at: {revision: String(revision - 1)}}, name, revision - 1, 'were deleted here', signal),
+    revealed === key && decoded(secretValues(shown.text)),
+    deleted && bringBack(context, name),
   ];
+}
+
+/** The values of a Secret, which its YAML has in base64. */
+function decoded(values) {
+  return values.length > 0 && h('section', {id: 'decoded'}, h('h2', {}, 'Decoded values'),
+    values.slice(0, DECODED_MAX).map(([name, bytes]) => {
+      const text = toText(bytes);
+      return [
+        h('div', {class: 'bar-of-tools'}, h('code', {}, name), text !== null && copyButton(text)),
+        text === null ? bytesView(bytes) : textView(text),
+      ];
+    }),
+    values.length > DECODED_MAX && h('p', {class: 'quiet'}, `The YAML has ${number(values.length - DECODED_MAX)} more.`));
+}
+
+function bringBack({place, key, shown, revision, before, signal}, name) {
+  if (before.isOfNamespace && /^kind: Namespace$/m.test(shown.text)) {
+    const values = {namespace: name, since: before.revision, until: revision, whole: 1, at: ''};
+    return h('p', {}, h('a', {class: 'button chosen', href: link(place, 'incident', values)}, 'Bring back the namespace with its objects'));
+  }
+  return shown.text.startsWith('apiVersion: ')
+    ? undelete({key: btoa(key), at: {revision: String(before.revision)}}, name, String(before.revision), signal)
+    : putBack(key, String(revision - 1));
 }
 
 /** Whether a text is what the server writes for so many bytes that aren't text. */
@@ -190,25 +242,4 @@ function isHex(text, bytes) {
 
 function fact(name, value) {
   return h('div', {}, h('dt', {}, name), h('dd', {}, value));
-}
-
-function timeline({place, rows, revision}, answer, other) {
-  return h('section', {class: 'timeline', 'aria-labelledby': 'revisions'},
-    h('h2', {id: 'revisions'}, 'Changes'),
-    h('ol', {}, rows.map(row => {
-      const own = Number(row.kv.mod_revision);
-      const kind = row.deleted ? 'deleted' : Number(row.kv.version) === 1 ? 'created' : 'changed';
-      return h('li', {class: kind},
-        h('a', {
-          id: `revision-${own}`,
-          href: change(place, {rev: own, with: other ? own - 1 : ''}),
-          'aria-current': own === revision ? 'true' : null,
-        },
-        h('strong', {}, kind), ' ', timeText(row.time_ms, 'ago'),
-        h('small', {}, Number(row.time_ms) ? time(row.time_ms) + ' · ' : '', `revision ${own}`)));
-    })),
-    answer.more && h('a', {class: 'button', href: change(place, {page: answer.before_revision, rev: revision})}, 'Older changes'),
-    place.values.page && h('a', {class: 'button', href: change(place, {page: ''})}, 'Newest changes'),
-    !answer.more && rows.length > 0 && !rows.some(row => row.kv.version === '1') &&
-      h('p', {class: 'quiet'}, 'The history has no older changes of this key.'));
 }

@@ -2,7 +2,7 @@
 // as in bytes.js, so that every key has a URL.
 
 /** Values that the views of many keys share. */
-const SCOPE = ['below', 'namespace', 'text'];
+const SCOPE = ['below', 'namespace', 'text', 'noise'];
 
 export function parse(hash) {
   const [, view, query] = /^#?\/?([^?]*)\??(.*)$/s.exec(hash);

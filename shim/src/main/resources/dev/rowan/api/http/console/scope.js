@@ -1,13 +1,20 @@
 // Which keys a view shows: those below a prefix, of one namespace, that contain a text.
 
-import {call} from './api.js';
+import {call, user} from './api.js';
 import {below, fromText, show, toText} from './bytes.js';
 import {h, field, problem} from './elements.js';
+import {NOISE, prefixOf, storedKinds} from './kubernetes.js';
 import {change, link, reload, replace} from './place.js';
+import {ownPrefixes} from './roles.js';
 
 const TYPING_MS = 150;
 const NAMESPACES = '/registry/namespaces/';
 const SUGGESTIONS_MAX = 500;
+
+const PHONE = matchMedia('(max-width: 40rem)');
+
+/** Whether the user of a phone has opened the form. */
+let isUnfolded = false;
 
 /** Waits until nobody types. One for all pages, because each has a field of its own. */
 let typing;
@@ -16,10 +23,33 @@ let typing;
 export function range(place) {
   const {below: prefix = '', namespace, text} = place.values;
   const filter = {
-    ...(text && {containing: btoa(text)}),
+    ...(text && {containing: btoa(text), ignore_case: true}),
     ...(namespace && {namespace: toText(namespace) ?? namespace}),
   };
   return {...below(prefix), ...(isFiltered(place) && {filter})};
+}
+
+/** As `range`, but without leases and events unless the user has asked for them. */
+export function quietRange(place) {
+  const all = range(place);
+  const hidden = hiddenPrefixes(place);
+  return hidden.length === 0 ? all : {...all, filter: {...all.filter, without_prefixes: hidden.map(prefix => btoa(prefix))}};
+}
+
+function hiddenPrefixes(place) {
+  return place.values.noise ? [] : noiseBelow(place);
+}
+
+function noiseBelow(place) {
+  const {below: prefix = ''} = place.values;
+  return '/registry/'.startsWith(prefix) ? NOISE : [];
+}
+
+export function noiseField(place) {
+  return noiseBelow(place).length > 0 && h('label', {class: 'tick'}, h('input', {
+    type: 'checkbox', id: 'noise', checked: Boolean(place.values.noise),
+    change: event => { location.hash = change(place, {noise: event.target.checked ? 1 : '', page: ''}); },
+  }), ' Leases and events');
 }
 
 export function isFiltered(place) {
@@ -29,7 +59,8 @@ export function isFiltered(place) {
 /** Whether a key is among those of a place, for answers that the server can't filter. */
 export function passes(place, key) {
   const {namespace, text = ''} = place.values;
-  return key.includes(text)
+  return key.toLowerCase().includes(text.toLowerCase())
+    && !hiddenPrefixes(place).some(prefix => key.startsWith(prefix))
     && (!namespace || key.endsWith('/namespaces/' + namespace) || key.split('/').at(-2) === namespace);
 }
 
@@ -45,7 +76,7 @@ export function heading(place, title) {
     })));
 }
 
-/** The form that chooses the keys. */
+/** The form that chooses the keys. A phone has it folded. */
 export function scopeForm(place, ...more) {
   const {below: prefix = '', namespace = '', text = ''} = place.values;
   const apply = (values, how) => {
@@ -59,13 +90,17 @@ export function scopeForm(place, ...more) {
   };
   const prefixes = h('datalist', {id: 'prefixes'});
   const names = h('datalist', {id: 'namespaces'});
-  return h('form', {class: 'scope', role: 'search', submit: event => event.preventDefault()},
+  const form = h('form', {class: 'scope', role: 'search', submit: event => event.preventDefault()},
     field('below', 'Keys below', h('input', {
       id: 'below', class: 'code', list: 'prefixes', value: show(prefix), placeholder: 'all keys',
       autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false',
-      change: event => apply({below: fromText(entered(event.target))}),
+      change: async event => {
+        const typed = entered(event.target);
+        apply({below: (/^[\w.-]+$/.test(typed) && await prefixOf(typed)) || fromText(typed)});
+      },
       focus: () => suggest(prefixes, resourcePrefixes),
     }), prefixes),
+    isKubernetes(place) && kindField(prefix, chosen => apply({below: chosen})),
     isKubernetes(place) && field('namespace', 'Namespace', h('input', {
       id: 'namespace', list: 'namespaces', value: show(namespace), placeholder: 'all',
       autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false',
@@ -87,10 +122,35 @@ export function scopeForm(place, ...more) {
       },
     })),
     ...more);
+  const filters = h('details', {
+    class: 'filters', open: isUnfolded || !PHONE.matches, toggle: () => { isUnfolded = PHONE.matches && filters.open; },
+  }, h('summary', {}, 'Filters', [namespace, text].filter(Boolean).map(each => ` · ${show(each)}`)), form);
+  return filters;
+}
+
+/** The kinds that the store has. They are known from the last view, so that the field doesn't jump. */
+let kinds = [];
+
+function kindField(prefix, choose) {
+  const select = h('select', {id: 'kind', change: () => choose(select.value)});
+  const whole = field('kind', 'Kind', select);
+  const fill = () => {
+    whole.hidden = kinds.length === 0;
+    select.replaceChildren(h('option', {value: ''}, 'all'), ...kinds.map(each =>
+      h('option', {value: each.prefix, selected: prefix.startsWith(each.prefix)}, show(each.kind))));
+  };
+  fill();
+  storedKinds().then(found => {
+    if (JSON.stringify(found) !== JSON.stringify(kinds) || select.length !== found.length + 1) {
+      kinds = found;
+      fill();
+    }
+  });
+  return whole;
 }
 
 /** Whether the keys may be those of a kube-apiserver, which has namespaces. */
-function isKubernetes(place) {
+export function isKubernetes(place) {
   const {below: prefix = '', namespace} = place.values;
   return Boolean(namespace) || prefix === '' || prefix.includes('/registry');
 }
@@ -105,7 +165,8 @@ async function suggest(list, find) {
 
 async function resourcePrefixes() {
   const {resources = []} = await call('history/resources', {});
-  return resources.filter(each => each.prefix).map(each => show(atob(each.prefix)));
+  const own = user() === '' ? [] : await ownPrefixes();
+  return [...new Set([...own, ...resources.filter(each => each.prefix).map(each => atob(each.prefix))])].map(show);
 }
 
 async function namespaces() {

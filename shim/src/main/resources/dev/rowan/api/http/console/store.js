@@ -5,6 +5,7 @@ import {show} from './bytes.js';
 import {h, keyText, notice, timeText} from './elements.js';
 import {count, number, rate, size} from './format.js';
 import {change, link} from './place.js';
+import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
 
 const PARTS_MAX = 50;
@@ -26,15 +27,22 @@ export async function store(place, signal) {
       figures(status, list),
       resources.backup && backup(resources.backup),
       (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
-      list.length > 0 ? table(place, list, (parts || {}).resources ?? [], isCounted) : isCounted && nothing(place),
+      list.length > 0 ? table(place, list, (parts || {}).resources ?? [], isCounted) : isCounted && await nothing(place),
       measured(place, resources),
     ],
   };
 }
 
 /** The server lists only resources whose keys the user may all read. */
-function nothing(place) {
-  return user() === '' ? notice('', 'The store is empty.') : [
+async function nothing(place) {
+  if (user() === '') {
+    return notice('', 'The store is empty.');
+  }
+  const own = await ownPrefixes();
+  return own.length > 0 ? [
+    h('h2', {}, 'Your keys'),
+    h('ul', {}, own.map(prefix => h('li', {}, h('a', {href: link(place, 'keys', {below: prefix})}, keyText(prefix))))),
+  ] : [
     notice('', 'There is no resource that your roles let you read as a whole. Enter keys that they allow:'),
     scopeForm({...place, view: 'keys'}),
   ];

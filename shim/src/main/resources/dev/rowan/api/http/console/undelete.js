@@ -1,95 +1,163 @@
-// Manifests of what was deleted.
+// Brings back what was deleted: a file of manifests that the user has looked at, or a command.
 
 import {isRevision, stream} from './api.js';
 import {show} from './bytes.js';
-import {copyButton, download, h, notice, problem} from './elements.js';
+import {copyButton, download, flat, h, notice, problem} from './elements.js';
 import {count, local} from './format.js';
 import {reload} from './place.js';
+import {textView} from './value.js';
 
-const REMARKS_MAX = 20;
+/** Objects that a list names. The file has all. */
+const LISTED_MAX = 1000;
+
+/** Characters of the preview. */
+const PREVIEW_CHARS_MAX = 2 << 20;
 
 /**
- * A panel that saves manifests of what is missing now.
+ * A panel that lists what is missing now, and saves its manifests.
  *
  * @param wanted the request for them
  * @param name what the file's name begins with
  * @param at the moment in the file's name, as URLs have it
- * @param which says which objects these are
- * @param signal ends the request when the user leaves the view
+ * @param signal ends the requests when the user leaves the view
  */
-export function undelete(wanted, name, at, which, signal) {
-  const secrets = h('input', {type: 'checkbox', id: 'with-secrets'});
-  const result = h('div', {role: 'status'});
-  const button = h('button', {type: 'button', class: 'chosen', id: 'save-manifests', click: async () => {
-    button.disabled = true;
-    result.replaceChildren(h('p', {class: 'quiet'}, 'Collecting…'));
-    try {
-      const request = {...wanted, missing_only: true, show_secrets: secrets.checked};
-      result.replaceChildren(...await save(request, fileNameOf(name, at, secrets.checked), signal));
-    } catch (error) {
-      if (signal.aborted) {
-        return;
-      }
-      if (error.needsLogin) {
-        reload();
-      }
-      result.replaceChildren(problem(error));
-    }
-    button.disabled = false;
-  }}, 'Save manifests');
+export function undelete(wanted, name, at, signal) {
+  const body = h('div', {}, h('p', {class: 'quiet'}, 'Collecting…'));
+  const job = {request: {...wanted, missing_only: true}, without: new Set(), name, at, signal};
+  attempt(body, signal, async () => choice(job, await collect(job.request, signal)));
+  return h('section', {class: 'panel', 'aria-labelledby': 'undelete'}, h('h2', {id: 'undelete'}, 'Bring back what is missing'), body);
+}
+
+/** A panel with the command that puts other keys back. */
+export function putBack(key, since) {
   return h('section', {class: 'panel', 'aria-labelledby': 'undelete'},
     h('h2', {id: 'undelete'}, 'Bring back what is missing'),
-    h('p', {}, 'Save the objects that ', which, ':'),
-    h('p', {class: 'row'}, button,
-      h('label', {}, secrets, ' With the values of Secrets. The server logs who asked for them.')),
-    result);
+    h('p', {}, 'This command shows what it would put back, with keys that were deleted later. Then add --write:'),
+    command(`rowan undelete ${quoted(key)} --since ${quoted(since)}`, 'command'));
 }
 
-function fileNameOf(name, at, withSecrets) {
-  const suffix = isRevision(at) ? at : local(Date.parse(at)).replaceAll(':', '');
-  const clean = show(name).split('/').filter(Boolean).at(-1)?.replace(/[^A-Za-z0-9.-]+/g, '-') || 'store';
-  return `rowan-${clean}-${suffix}${withSecrets ? '-with-secrets' : ''}.yaml`;
+function quoted(bytes) {
+  const text = show(bytes);
+  return /^\w[\w./:-]*$|^\/[\w./:-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** Saves the manifests. Returns what to say about them. */
-async function save(request, fileName, signal) {
-  const parts = [];
-  const ofKind = new Map();
-  // Comments say what is left out or hidden.
-  const ofComment = new Map();
-  for await (const {yaml = ''} of stream('history/manifests', request, signal)) {
-    tally(ofKind, yaml, /^kind: *(\S{1,100})/gm);
-    tally(ofComment, yaml, /^# (.{1,2000})/gm);
+function command(text, id) {
+  return h('p', {class: 'command'}, h('code', {id}, text), copyButton(text));
+}
+
+/** Fills an element with the result of a request, or with its failure. */
+async function attempt(element, signal, make) {
+  try {
+    element.replaceChildren(...flat([await make()]));
+  } catch (error) {
+    if (error.needsLogin) {
+      reload();
+    } else if (!signal.aborted) {
+      element.replaceChildren(problem(error));
+    }
+  }
+}
+
+/** Reads a file of manifests. `included` and `lacking` are its entries. */
+async function collect(request, signal) {
+  const file = {parts: [], preview: '', included: [], lacking: []};
+  for await (const {yaml = '', entries = []} of stream('history/manifests', request, signal)) {
     // The browser may keep a Blob on its disk.
-    parts.push(new Blob([yaml]));
+    file.parts.push(new Blob([yaml]));
+    file.preview += file.preview.length < PREVIEW_CHARS_MAX ? yaml : '';
+    entries.forEach(entry => (entry.reason ? file.lacking : file.included).push(entry));
   }
-  const [kinds, comments] = [[...ofKind], [...ofComment]];
-  const remarks = comments.slice(0, REMARKS_MAX)
-    .map(([text, many]) => h('p', {}, many === 1 ? text : `${many} times: ${text}`));
-  if (comments.length > REMARKS_MAX) {
-    remarks.push(h('p', {}, `and ${comments.length - REMARKS_MAX} more`));
-  }
-  if (kinds.length === 0) {
-    return [remarks.length > 0
-      ? notice('bad', h('p', {}, h('strong', {}, 'Rowan cannot bring these objects back.')), remarks)
-      : notice('', 'Nothing is missing: all these objects exist now, or Kubernetes makes them by itself.')];
-  }
-  download(fileName, parts, 'application/yaml');
-  const total = kinds.reduce((sum, [, many]) => sum + many, 0);
-  const command = `kubectl apply --server-side -f ${fileName}`;
+  return file;
+}
+
+function titleOf({kind, namespace, name, key}) {
+  return name ? `${kind} ${namespace ? namespace + '/' : ''}${name}`
+    : key ? show(atob(key)) : `every ${kind}${namespace ? ' of ' + namespace : ''}`;
+}
+
+function choice(job, file) {
+  const lost = file.lacking.filter(entry => entry.fate !== 'GENERATED');
+  const generated = file.lacking.filter(entry => entry.fate === 'GENERATED');
+  const secrets = h('input', {type: 'checkbox', id: 'with-secrets'});
+  const withSecrets = h('label', {}, secrets, ' With the values of Secrets. The server logs who asked for them.');
+  const preview = h('div', {}, textView(file.preview));
+  const refresh = () => attempt(preview, job.signal, async () => textView((await collect(requestOf(job), job.signal)).preview));
+  const folded = h('details', {class: 'more', id: 'preview', toggle: () => folded.open && refresh()},
+    h('summary', {}, 'Preview the file, without the values of Secrets'), preview);
   return [
-    notice(remarks.length > 0 ? 'bad' : 'good',
-      h('p', {}, h('strong', {}, `${count(total, 'object')} in ${fileName}`)),
-      h('p', {}, kinds.map(([kind, many]) => many === 1 ? kind : `${many} × ${kind}`).join(', ')),
-      remarks),
-    h('p', {}, 'Read the file, then apply it. If kubectl does not know a kind yet, run the command again:'),
-    h('p', {class: 'command'}, h('code', {id: 'command'}, command), copyButton(command)),
+    lost.length > 0 && notice('bad', h('p', {}, h('strong', {}, `The file cannot bring back ${count(lost.length, 'object')}.`)),
+      reasons(lost),
+      lost.some(entry => entry.fate === 'UNREADABLE')
+        && h('p', {}, h('code', {}, 'rowan undelete KEY --write'), ' puts such a key back as it was stored.')),
+    file.included.length > 0
+      ? [objects(job, file.included, () => folded.open && refresh()), folded]
+      : lost.length === 0 && notice('', 'Nothing is missing: these objects exist now, or Kubernetes makes them by itself.'),
+    generated.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'What Kubernetes makes by itself'), reasons(generated)),
+    h('p', {}, withSecrets),
+    file.included.length > 0 && step(job, secrets, 'save-manifests', 'Save manifests', false),
+    h('p', {class: 'quiet'}, 'Once the objects are back, a second file returns them to their owners and to tools such as Helm.'),
+    step(job, secrets, 'save-ownership', 'Save ownership', true),
   ];
 }
 
-/** Counts the different texts that a pattern finds. */
-function tally(found, yaml, pattern) {
-  for (const [, text] of yaml.matchAll(pattern)) {
-    found.set(text, (found.get(text) ?? 0) + 1);
+function requestOf(job) {
+  return {...job.request, without_keys: [...job.without]};
+}
+
+function reasons(entries) {
+  return [...Map.groupBy(entries, entry => entry.reason)].map(([reason, all]) =>
+    h('p', {}, `Left out, because ${reason}: `, h('span', {class: 'quiet'},
+      all.slice(0, LISTED_MAX).map(titleOf).join(', '), all.length > LISTED_MAX && ' …')));
+}
+
+/** The objects of the file. The user may leave some out. */
+function objects(job, entries, changed) {
+  const tick = entry => h('input', {type: 'checkbox', checked: true, change: event => {
+    job.without[event.target.checked ? 'delete' : 'add'](entry.key);
+    changed();
+  }});
+  return h('ul', {class: 'objects', 'aria-label': 'Objects to bring back'},
+    entries.slice(0, LISTED_MAX).map(entry => h('li', {},
+      h('label', {}, tick(entry), ' ', titleOf(entry)),
+      entry.changes && h('small', {}, entry.changes.join(' ')))),
+    entries.length > LISTED_MAX && h('li', {class: 'quiet'}, `and ${count(entries.length - LISTED_MAX, 'other')}`));
+}
+
+/** A button that saves a file, and then says how to use it. */
+function step(job, secrets, id, label, ownership) {
+  const result = h('div', {role: 'status'});
+  const button = h('button', {type: 'button', class: ownership ? '' : 'chosen', id, click: async () => {
+    button.disabled = true;
+    await attempt(result, job.signal, async () => {
+      const file = await collect({...requestOf(job), ownership, show_secrets: secrets.checked}, job.signal);
+      return save(file, fileNameOf(job, `${ownership ? '-ownership' : ''}${secrets.checked ? '-with-secrets' : ''}`), ownership);
+    });
+    button.disabled = false;
+  }}, label);
+  return [h('p', {}, button), result];
+}
+
+function fileNameOf({name, at}, suffix) {
+  const moment = isRevision(at) ? at : local(Date.parse(at)).replaceAll(':', '');
+  const clean = show(name).split('/').filter(Boolean).at(-1)?.replace(/[^A-Za-z0-9.-]+/g, '-') || 'store';
+  return `rowan-${clean}-${moment}${suffix}.yaml`;
+}
+
+function save({parts, included}, fileName, ownership) {
+  if (included.length === 0) {
+    return notice('', ownership ? 'No object that is back lacks its owners or field managers.' : 'The file would be empty.');
   }
+  download(fileName, parts, 'application/yaml');
+  const kinds = [...Map.groupBy(included, entry => entry.kind)].map(([kind, all]) => all.length === 1 ? kind : `${all.length} × ${kind}`);
+  const hidden = included.filter(entry => entry.changes?.some(text => text.startsWith('The values are hidden')));
+  return [
+    notice(hidden.length > 0 ? 'bad' : 'good',
+      h('p', {}, h('strong', {}, `${count(included.length, 'object')} in ${fileName}`)),
+      h('p', {}, kinds.join(', ')),
+      hidden.length > 0 && h('p', {}, `kube-apiserver will refuse ${count(hidden.length, 'Secret')}. Save the file with their values.`)),
+    h('p', {}, ownership
+      ? 'If kubectl reports a conflict, save the file again:'
+      : 'If kubectl does not know a kind yet, run the command again:'),
+    ownership ? command(`kubectl replace -f ${fileName}`, 'second-command') : command(`kubectl apply --server-side -f ${fileName}`, 'command'),
+  ];
 }

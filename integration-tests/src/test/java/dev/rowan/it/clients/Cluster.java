@@ -1,0 +1,141 @@
+package dev.rowan.it.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rowan.harness.CondaPackages;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Launcher;
+import dev.rowan.it.Server;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A kube-apiserver with its controllers, and a shell that has kubectl, helm and rowan. */
+final class Cluster implements AutoCloseable {
+  /** The newest that conda-forge has. Building them would take five minutes. */
+  private static final String VERSION = "1.34.3";
+
+  private static final Duration READY_MAX = Duration.ofMinutes(3);
+
+  private final Server store;
+  private final Path programs =
+      CondaPackages.bin(
+          "kubernetes-" + VERSION,
+          "--no-deps",
+          "kubernetes-server=" + VERSION,
+          "kubernetes-client=" + VERSION);
+  private final KubeApiserver apiserver;
+  private @Nullable ServerProcess controllers;
+
+  /** The result of a command. */
+  record Output(int status, String out, String err) {}
+
+  /** Starts kube-apiserver, and returns at once. */
+  Cluster(Server store, String... flags) throws IOException {
+    this.store = store;
+    this.apiserver = KubeApiserver.start(GoProgram.KUBE_APISERVER, store, flags);
+  }
+
+  /** Starts the controllers, and waits until they work. */
+  void start() throws IOException {
+    Files.writeString(
+        kubeconfig(),
+        """
+        apiVersion: v1
+        kind: Config
+        current-context: test
+        clusters: [{name: test, cluster: {server: "%s", insecure-skip-tls-verify: true}}]
+        users: [{name: test, user: {token: "%s"}}]
+        contexts: [{name: test, context: {cluster: test, user: test}}]
+        """
+            .formatted(apiserver.url(), apiserver.token()));
+    await()
+        .atMost(READY_MAX)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> attempt("kubectl get --raw /readyz").status == 0);
+    controllers =
+        ServerProcess.start(
+            List.of(
+                programs.resolve("kube-controller-manager").toString(),
+                "--kubeconfig=" + kubeconfig(),
+                "--service-account-private-key-file="
+                    + apiserver.folder().resolve("service-account.key"),
+                "--leader-elect=false",
+                "--kube-api-qps=500",
+                "--kube-api-burst=500",
+                "--secure-port=0"),
+            apiserver.folder().resolve("controllers.log"));
+    run(
+        "kubectl wait --for=create serviceaccount/default --timeout="
+            + READY_MAX.toSeconds()
+            + "s");
+  }
+
+  private Path kubeconfig() {
+    return apiserver.folder().resolve("kubeconfig");
+  }
+
+  /** Runs a command of the shell, which must succeed. Returns its standard output. */
+  String run(String command) throws IOException {
+    Output output = attempt(command);
+    assertThat(output.status).as("%s%n%s", command, output.err).isZero();
+    return output.out;
+  }
+
+  /** Runs a command of the shell. */
+  Output attempt(String command) throws IOException {
+    Path errors = apiserver.folder().resolve("errors");
+    String rowan = "rowan() { '" + Launcher.script() + "' \"$@\"; }; ";
+    ProcessBuilder shell = new ProcessBuilder("bash", "-o", "pipefail", "-c", rowan + command);
+    Map<String, String> env = shell.environment();
+    env.put(
+        "PATH",
+        programs + ":" + GoBinaries.path(GoProgram.HELM).getParent() + ":" + env.get("PATH"));
+    env.put("KUBECONFIG", kubeconfig().toString());
+    env.put("KUBECACHEDIR", apiserver.folder().resolve("cache").toString());
+    env.put("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + store.port());
+    Process process = shell.redirectError(errors.toFile()).start();
+    String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return new Output(process.onExit().join().exitValue(), out, Files.readString(errors));
+  }
+
+  /** All objects of a namespace, and the namespace itself, by "Kind namespace/name". */
+  Map<String, JsonObject> objects(String namespace) throws IOException {
+    String kinds =
+        run("kubectl api-resources --namespaced --verbs=list -o name").strip().replace('\n', ',');
+    String options = " -o json --show-managed-fields -n " + namespace;
+    Map<String, JsonObject> objects = new TreeMap<>();
+    JsonObject list =
+        JsonParser.parseString(run("kubectl get " + kinds + options)).getAsJsonObject();
+    for (JsonElement item : list.getAsJsonArray("items")) {
+      JsonObject object = item.getAsJsonObject();
+      String name = object.getAsJsonObject("metadata").get("name").getAsString();
+      objects.put(object.get("kind").getAsString() + " " + namespace + "/" + name, object);
+    }
+    objects.put(
+        "Namespace " + namespace,
+        JsonParser.parseString(run("kubectl get namespace " + namespace + options))
+            .getAsJsonObject());
+    return objects;
+  }
+
+  @Override
+  public void close() {
+    if (controllers != null) {
+      controllers.close();
+    }
+    apiserver.close();
+  }
+}

@@ -1,0 +1,133 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.Difference;
+import dev.rowan.proto.rowanpb.Explanation;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+
+/** Says what a put has changed, and who did it. Hidden values stay hidden. */
+public final class ChangeSummary {
+  private static final int DIFFERENCES_MAX = 5;
+
+  /** Bytes of a value other than an object that is compared. Parsing it as YAML is slow. */
+  private static final int TEXT_BYTES_MAX = 64 << 10;
+
+  /** Annotations that change as a consequence of other fields. */
+  private static final Set<String> BOOKKEEPING =
+      Set.of(
+          "kubectl.kubernetes.io/last-applied-configuration",
+          "objectset.rio.cattle.io/applied",
+          "deployment.kubernetes.io/revision",
+          "deprecated.daemonset.template.generation",
+          "endpoints.kubernetes.io/last-change-trigger-time");
+
+  private static final Difference HIDDEN =
+      Difference.newBuilder().setText("hidden values changed").build();
+
+  private ChangeSummary() {}
+
+  /** Explains the first value of a key. */
+  public static Explanation.Builder ofCreation(ByteString key, ByteString value) {
+    Explanation.Builder summary = Explanation.newBuilder();
+    KubernetesObject object = KubernetesObject.of(key, value);
+    return object == null
+        ? summary
+        : summary
+            .setKind(object.kind())
+            .setManager(object.managers().changerSince(ManagedFields.NONE, "", false));
+  }
+
+  /** Explains a later value. Values that can't be decoded have no differences. */
+  public static Explanation.Builder of(
+      ByteString key, ByteString before, ByteString after, boolean showSecrets) {
+    Explanation.Builder summary = Explanation.newBuilder();
+    KubernetesObject old = KubernetesObject.of(key, before);
+    KubernetesObject now = KubernetesObject.of(key, after);
+    try {
+      if (old != null && now != null) {
+        compare(old, now, showSecrets, summary.setKind(now.kind()));
+      } else if (old == null && now == null && isText(key, before) && isText(key, after)) {
+        add(
+            ValueChanges.of(
+                ValueChanges.fields(Undecoded.plain(before)),
+                ValueChanges.fields(Undecoded.plain(after))),
+            summary);
+      }
+    } catch (IOException | LimitException e) {
+      // The key's page shows the value with the reason.
+    }
+    return summary;
+  }
+
+  private static boolean isText(ByteString key, ByteString value) {
+    return value.size() <= TEXT_BYTES_MAX
+        && value.isValidUtf8()
+        && !Lookalikes.mayBeSecret(key, value);
+  }
+
+  private static void compare(
+      KubernetesObject old, KubernetesObject now, boolean showSecrets, Explanation.Builder summary)
+      throws IOException {
+    addDifferences(old, now, !showSecrets && (old.isSecret() || now.isSecret()), summary);
+    String field = summary.getDifferencesCount() == 0 ? "" : summary.getDifferences(0).getField();
+    summary.setManager(now.managers().changerSince(old.managers(), field, summary.getStatusOnly()));
+  }
+
+  private static void addDifferences(
+      KubernetesObject old, KubernetesObject now, boolean hidden, Explanation.Builder summary)
+      throws IOException {
+    JsonObject before = withoutBookkeeping(old.decode());
+    JsonObject after = withoutBookkeeping(now.decode());
+    if (hidden) {
+      boolean valuesDiffer = !Json.object(before, "data").equals(Json.object(after, "data"));
+      for (JsonObject secret : List.of(before, after)) {
+        SecretValues.hideCopies(secret);
+        var _ = SecretValues.hide(secret);
+      }
+      if (valuesDiffer) {
+        summary.addDifferences(HIDDEN);
+      }
+    }
+    JsonObject statusBefore = takeStatus(before);
+    JsonObject statusAfter = takeStatus(after);
+    add(ValueChanges.of(before, after), summary);
+    if (summary.getDifferencesCount() == 0) {
+      add(ValueChanges.of(statusBefore, statusAfter), summary.setStatusOnly(true));
+    }
+  }
+
+  private static JsonObject withoutBookkeeping(JsonObject tree) {
+    JsonObject metadata = Json.object(tree, "metadata");
+    metadata.keySet().removeAll(Set.of("generation", "resourceVersion"));
+    JsonObject annotations = Json.object(metadata, "annotations");
+    annotations.keySet().removeAll(BOOKKEEPING);
+    if (annotations.isEmpty()) {
+      metadata.remove("annotations");
+    }
+    return tree;
+  }
+
+  /**
+   * Moves the status into a tree of its own. Both trees keep a field, so neither counts as a value.
+   */
+  private static JsonObject takeStatus(JsonObject tree) {
+    JsonObject taken = new JsonObject();
+    taken.addProperty("kind", "");
+    JsonElement status = tree.remove("status");
+    if (status != null && !status.equals(new JsonObject())) {
+      taken.add("status", status);
+    }
+    return taken;
+  }
+
+  private static void add(ValueChanges changes, Explanation.Builder summary) {
+    int shown = Math.min(changes.count(), DIFFERENCES_MAX);
+    summary
+        .addAllDifferences(changes.first().subList(0, shown))
+        .setMoreDifferences(changes.count() - shown);
+  }
+}

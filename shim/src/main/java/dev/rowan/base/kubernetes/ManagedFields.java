@@ -1,0 +1,221 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * An object's managedFields: which client has set which fields. Fields that kube-apiserver or the
+ * scheduler assign belong to no manager.
+ */
+record ManagedFields(List<Entry> entries) {
+  static final ManagedFields NONE = new ManagedFields(List.of());
+
+  /** The manager of {@code kubectl apply --server-side}. */
+  private static final String KUBECTL = "kubectl";
+
+  /** The numbers of metadata in each kind's message, and of managedFields in ObjectMeta. */
+  private static final int METADATA = 1;
+
+  private static final int MANAGED_FIELDS = 17;
+
+  /** Fields of an entry. */
+  private static final int ENTRY_FIELDS = 7;
+
+  /** Entries that are read. Kubernetes merges all but ten managers that update an object. */
+  private static final int ENTRIES_MAX = 10_000;
+
+  /** One manager's fields, as JSON has them. */
+  record Entry(JsonObject json) {
+    String manager() {
+      return Metadata.name(json, "manager");
+    }
+
+    /** In RFC 3339, so later times compare as greater. */
+    String time() {
+      return Json.text(json, "time");
+    }
+
+    boolean isApply() {
+      return Json.text(json, "operation").equals("Apply");
+    }
+
+    boolean isStatus() {
+      return Json.text(json, "subresource").equals("status");
+    }
+
+    boolean isKubectlApply() {
+      return isApply() && manager().equals(KUBECTL);
+    }
+
+    /** Distinguishes the entries of one object. */
+    String identity() {
+      return manager() + " " + isApply() + " " + Json.text(json, "subresource");
+    }
+
+    JsonObject fields() {
+      return Json.object(json, "fieldsV1");
+    }
+  }
+
+  static ManagedFields of(JsonObject tree) {
+    List<JsonObject> entries = Json.objects(Json.object(tree, "metadata"), "managedFields");
+    return new ManagedFields(entries.stream().map(Entry::new).toList());
+  }
+
+  /**
+   * Reads the message of any kind. {@link MessageTypes} lacks these fields, since nobody prints
+   * them.
+   */
+  static ManagedFields ofProtobuf(ByteString object) throws IOException {
+    List<Entry> entries = new ArrayList<>();
+    Budget budget = new Budget();
+    for (ByteString message : all(last(object, METADATA), MANAGED_FIELDS)) {
+      budget.fields(ENTRY_FIELDS);
+      JsonObject entry = budget.object();
+      entry.add("manager", budget.text(last(message, 1).toStringUtf8()));
+      entry.add("operation", budget.text(last(message, 2).toStringUtf8()));
+      entry.add("apiVersion", budget.text(last(message, 3).toStringUtf8()));
+      addTime(last(message, 4), entry);
+      entry.add("fieldsType", budget.text(last(message, 6).toStringUtf8()));
+      entry.add("fieldsV1", Json.parse(last(last(message, 7), 1), budget));
+      ByteString subresource = last(message, 8);
+      if (!subresource.isEmpty()) {
+        entry.add("subresource", budget.text(subresource.toStringUtf8()));
+      }
+      entries.add(new Entry(entry));
+    }
+    return new ManagedFields(entries);
+  }
+
+  private static void addTime(ByteString time, JsonObject entry) throws IOException {
+    CodedInputStream input = time.newCodedInput();
+    if (WireFormat.getTagFieldNumber(input.readTag()) == 1) {
+      long seconds = Math.clamp(input.readInt64(), 0, Instant.MAX.getEpochSecond());
+      entry.addProperty("time", Instant.ofEpochSecond(seconds).toString());
+    }
+  }
+
+  private static ByteString last(ByteString message, int number) throws IOException {
+    List<ByteString> values = all(message, number);
+    return values.isEmpty() ? ByteString.EMPTY : values.getLast();
+  }
+
+  private static List<ByteString> all(ByteString message, int number) throws IOException {
+    List<ByteString> values = new ArrayList<>();
+    CodedInputStream input = message.newCodedInput();
+    for (int tag = input.readTag();
+        tag != 0 && values.size() < ENTRIES_MAX;
+        tag = input.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) == number) {
+        values.add(input.readBytes());
+      } else {
+        input.skipField(tag);
+      }
+    }
+    return values;
+  }
+
+  /** Whether a client may have chosen a field of the spec. Without managers, it may have. */
+  boolean mayBeChosen(String specField) {
+    return entries.isEmpty()
+        || entries.stream()
+            .anyMatch(entry -> Json.object(entry.fields(), "f:spec").has("f:" + specField));
+  }
+
+  /** Whether a controller writes the status apart from the object, through its subresource. */
+  boolean hasStatusWriter() {
+    return entries.stream().anyMatch(Entry::isStatus);
+  }
+
+  /** The programs other than kubectl that applied the object on the server, such as helm. */
+  List<String> appliers() {
+    return entries.stream()
+        .filter(entry -> entry.isApply() && !entry.isKubectlApply() && !entry.isStatus())
+        .map(Entry::manager)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** Whether kubectl has brought the object back, and so holds the fields of former managers. */
+  boolean displaces(ManagedFields former) {
+    Set<String> known = identities();
+    return entries.stream().anyMatch(Entry::isKubectlApply)
+        && former.entries.stream()
+            .anyMatch(entry -> !entry.isStatus() && !known.contains(entry.identity()));
+  }
+
+  /** These entries without kubectl's, and the former entries in its place. */
+  JsonArray returnedTo(ManagedFields former) {
+    ManagedFields kept =
+        new ManagedFields(entries.stream().filter(entry -> !entry.isKubectlApply()).toList());
+    Set<String> known = kept.identities();
+    JsonArray all = kept.json();
+    former.entries.stream()
+        .filter(entry -> !entry.isStatus() && !known.contains(entry.identity()))
+        .forEach(entry -> all.add(entry.json()));
+    return all;
+  }
+
+  private JsonArray json() {
+    JsonArray all = new JsonArray();
+    entries.forEach(entry -> all.add(entry.json()));
+    return all;
+  }
+
+  private Set<String> identities() {
+    return entries.stream().map(Entry::identity).collect(Collectors.toSet());
+  }
+
+  /**
+   * The manager that made a change; empty if none has left a trace. A change gives its manager's
+   * entry a new time. Times count in seconds, so the holder of a changed field decides otherwise.
+   *
+   * @param field the name of a field that has changed, at any level
+   */
+  String changerSince(ManagedFields before, String field, boolean status) {
+    Map<String, String> times = new HashMap<>();
+    before.entries.forEach(entry -> times.put(entry.identity(), entry.time()));
+    Comparator<Entry> likeliest =
+        Comparator.comparing((Entry entry) -> entry.isStatus() == status)
+            .thenComparing(Entry::time);
+    return entries.stream()
+        .filter(entry -> !entry.time().equals(times.get(entry.identity())))
+        .max(likeliest)
+        .or(() -> soleHolder("f:" + field))
+        .map(Entry::manager)
+        .orElse("");
+  }
+
+  private Optional<Entry> soleHolder(String field) {
+    String newest = entries.stream().map(Entry::time).max(Comparator.naturalOrder()).orElse("");
+    List<Entry> holders =
+        entries.stream()
+            .filter(entry -> entry.time().equals(newest) && has(entry.fields(), field))
+            .toList();
+    return holders.size() == 1 ? Optional.of(holders.getFirst()) : Optional.empty();
+  }
+
+  private static boolean has(JsonObject fields, String name) {
+    for (JsonElement inner : fields.asMap().values()) {
+      if (inner instanceof JsonObject object && has(object, name)) {
+        return true;
+      }
+    }
+    return fields.has(name);
+  }
+}

@@ -1,0 +1,52 @@
+package dev.rowan.base.kubernetes;
+
+import dev.rowan.proto.rowanpb.ManifestEntry;
+import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a file of manifests has for one object.
+ *
+ * @param yaml a document or a comment that ends with a line break; empty if the file has nothing
+ * @param entry null for the first of an object's two documents
+ */
+public record Manifest(String yaml, @Nullable ManifestEntry entry) {
+  /** An object's document. Comments before it name the changes. */
+  static Manifest of(KubernetesObject object, Fate fate, List<String> changes, String yaml) {
+    StringBuilder text = new StringBuilder();
+    changes.forEach(change -> text.append(comment(change)));
+    return new Manifest(text + yaml, entry(object).setFate(fate).addAllChanges(changes).build());
+  }
+
+  /** The file has a comment for an object that is left out, unless Kubernetes generates it. */
+  static Manifest without(ManifestEntry.Builder object, Omission why) {
+    ManifestEntry entry = object.setFate(why.fate()).setReason(why.reason()).build();
+    String text = "Left out, because " + why.reason() + ": " + title(entry);
+    return new Manifest(why.fate() == Fate.GENERATED ? "" : comment(text), entry);
+  }
+
+  static ManifestEntry.Builder entry(KubernetesObject object) {
+    return ManifestEntry.newBuilder()
+        .setKey(object.key())
+        .setKind(object.kind())
+        .setNamespace(object.namespace())
+        .setName(object.name());
+  }
+
+  /** Names an object, such as "Secret shop/token". The key stands in for an unknown name. */
+  public static String title(ManifestEntry entry) {
+    String namespace = entry.getNamespace();
+    if (!entry.getName().isEmpty()) {
+      return entry.getKind() + " " + (namespace.isEmpty() ? "" : namespace + "/") + entry.getName();
+    }
+    return entry.getKey().isEmpty()
+        ? "every " + entry.getKind() + (namespace.isEmpty() ? "" : " of " + namespace)
+        : Undecoded.name(entry.getKey());
+  }
+
+  /** A line break in a name would end the comment, and the rest would be applied. */
+  private static String comment(String text) {
+    return "# " + ControlCharacters.replace(text, _ -> "?") + "\n";
+  }
+}

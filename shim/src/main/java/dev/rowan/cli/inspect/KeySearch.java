@@ -1,0 +1,248 @@
+package dev.rowan.cli.inspect;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.kubernetes.ResourcePaths;
+import dev.rowan.cli.inspect.KeyNames.Keys;
+import dev.rowan.proto.rowanpb.HistoryChangesRequest;
+import dev.rowan.proto.rowanpb.HistoryChangesResponse;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.proto.rowanpb.ValueForm;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Tries what a name from the command line may mean, and says why nothing was found. It tells a name
+ * that Rowan doesn't understand from a key that didn't exist. Not thread-safe.
+ */
+final class KeySearch {
+  private static final String DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions/";
+
+  /** Most requests of a search for a hint. */
+  private static final int PAGES_MAX = 30;
+
+  /** Most keys that a hint names. */
+  private static final int NAMED_MAX = 5;
+
+  private final HistorySource source;
+  private final KeyNames names;
+  private final List<Keys> searched = new ArrayList<>();
+
+  /** The paths of the resource; empty if Rowan knows no such resource. */
+  private List<String> paths = List.of();
+
+  /** Does a command's work on some keys. Returns false if it finds nothing there. */
+  interface Attempt {
+    boolean run(Keys keys) throws CommandException;
+  }
+
+  KeySearch(HistorySource source, KeyNames names) {
+    this.source = source;
+    this.names = names;
+  }
+
+  /**
+   * Makes attempts until one finds something. Returns whether one did.
+   *
+   * @param prefix whether the name is a prefix even without a slash at its end
+   */
+  boolean find(boolean prefix, Attempt attempt) throws CommandException {
+    List<CommandException> denials = new ArrayList<>();
+    if (tryEach(names.meanings(prefix), attempt, denials)) {
+      return true;
+    }
+    String builtIn = names.builtInPath();
+    if (builtIn != null) {
+      paths = List.of(builtIn);
+    } else if (names.isRelative()) {
+      paths = customPaths(ResourcePaths.Name.of(names.resource()));
+      for (String path : paths) {
+        if (tryEach(names.below(path, prefix), attempt, denials)) {
+          return true;
+        }
+      }
+    }
+    if (searched.isEmpty()) {
+      throw denials.getLast();
+    }
+    return false;
+  }
+
+  private boolean tryEach(List<Keys> meant, Attempt attempt, List<CommandException> denials)
+      throws CommandException {
+    for (Keys keys : meant) {
+      try {
+        if (!searched.contains(keys)) {
+          if (attempt.run(keys)) {
+            return true;
+          }
+          searched.add(keys);
+        }
+      } catch (CommandException e) {
+        requireDenied(e);
+        denials.add(e); // the user may mean, and may read, the next keys
+      }
+    }
+    return false;
+  }
+
+  private static void requireDenied(CommandException e) throws CommandException {
+    if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
+      throw e;
+    }
+  }
+
+  /** Finds custom resources by their definitions, which may be deleted too. */
+  private List<String> customPaths(ResourcePaths.Name name) throws CommandException {
+    String folder = names.etcdPrefix() + DEFINITIONS;
+    Map<String, HistoryRow> definitions = new TreeMap<>();
+    for (HistoryRow row : changes(Keys.of(folder, true), KeyFilter.getDefaultInstance())) {
+      String definition = HistoryPages.name(row).substring(folder.length());
+      if (definition.contains(".")
+          && (name.group().isEmpty() || definition.endsWith("." + name.group()))) {
+        definitions.putIfAbsent(definition, row);
+      }
+    }
+    Set<String> plurals = Set.copyOf(List.of(name.word(), ResourcePaths.plural(name.word())));
+    List<String> found =
+        definitions.keySet().stream()
+            .filter(definition -> plurals.contains(ResourcePaths.Name.of(definition).word()))
+            .collect(Collectors.toCollection(ArrayList::new));
+    // Definitions are large, so their other names are read only if no plural fits.
+    for (Map.Entry<String, HistoryRow> each : definitions.entrySet()) {
+      if (found.isEmpty() && otherNames(each.getValue()).contains(name.word())) {
+        found.add(each.getKey());
+      }
+    }
+    return found.stream().map(each -> each.replaceFirst("([^.]*)\\.(.*)", "$2/$1")).toList();
+  }
+
+  /** The singular, the kind and the short names of a definition, in lower case. */
+  private Set<String> otherNames(HistoryRow definition) throws CommandException {
+    HistoryChangesRequest.Builder newest =
+        HistoryChangesRequest.newBuilder().setKey(definition.getKv().getKey()).setLimit(1);
+    Set<String> all = new HashSet<>();
+    for (HistoryRow row : source.changes(newest.setForm(ValueForm.TEXT).build()).getRowsList()) {
+      all.addAll(ResourcePaths.namesIn(row.getText()));
+    }
+    return all;
+  }
+
+  /** The keys that were searched, and their namespace. */
+  String searched() {
+    return String.join(" or ", searched.stream().map(Keys::name).toList())
+        + (names.namespace().isEmpty() ? "" : " in namespace " + names.namespace());
+  }
+
+  /** Whether one of the searched keys has existed at any time that the store knows. */
+  private boolean isKnown() throws CommandException {
+    KeyFilter filter = KeyFilter.newBuilder().setNamespace(names.namespace()).build();
+    for (Keys keys : searched) {
+      if (!changes(keys, filter, 1).isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Reports that nothing was found.
+   *
+   * @param understood the text if the name is right
+   * @param doubtful the text before a hint, if the name may be the cause
+   */
+  CommandException nothing(String understood, String doubtful) throws CommandException {
+    String hint = isKnown() ? "" : hint();
+    return new CommandException(
+        VisibleText.of(hint.isEmpty() ? understood : doubtful + ". " + hint));
+  }
+
+  private String hint() throws CommandException {
+    if (!names.isRelative() && !names.text().isEmpty()) {
+      return "";
+    }
+    String namespace = names.namespace().isEmpty() ? "kube-system" : names.namespace();
+    Set<String> prefixes = prefixesWith(namespace);
+    if (!prefixes.isEmpty() && !prefixes.contains(names.etcdPrefix())) {
+      return "kube-apiserver stores its objects elsewhere: add --etcd-prefix "
+          + String.join(" or ", prefixes);
+    }
+    if (names.isRelative() && paths.isEmpty()) {
+      return "Rowan knows no Kubernetes resource \"%s\" either: use a name that kubectl get takes, or a whole key"
+          .formatted(names.resource());
+    }
+    if (prefixes.isEmpty() && !names.namespace().isEmpty()) {
+      return "Rowan knows no such namespace: check its name";
+    }
+    Set<String> namesakes = namesakes();
+    return namesakes.isEmpty() ? "" : "These have that name: " + String.join(", ", namesakes);
+  }
+
+  /** The values of --etcd-prefix below which a namespace has existed. */
+  private Set<String> prefixesWith(String namespace) throws CommandException {
+    String ending = "namespaces/" + namespace;
+    return keysEndingWith(new Keys("", KeyRange.NO_END, KeyRange.NO_END), "/" + ending)
+        .map(key -> key.substring(0, key.length() - ending.length()))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Objects of the same resource and name in other namespaces. */
+  private Set<String> namesakes() throws CommandException {
+    Set<String> keys = new TreeSet<>();
+    String text = names.text();
+    for (String path : text.contains("/") && !text.endsWith("/") ? paths : List.<String>of()) {
+      keysEndingWith(
+              Keys.of(names.etcdPrefix() + path + "/", true), text.substring(text.lastIndexOf('/')))
+          .limit(NAMED_MAX)
+          .forEach(keys::add);
+    }
+    return keys;
+  }
+
+  private Stream<String> keysEndingWith(Keys range, String ending) throws CommandException {
+    KeyFilter filter =
+        KeyFilter.newBuilder().setContaining(ByteString.copyFromUtf8(ending)).build();
+    return changes(range, filter).stream()
+        .map(HistoryPages::name)
+        .filter(key -> key.endsWith(ending))
+        .distinct();
+  }
+
+  private List<HistoryRow> changes(Keys keys, KeyFilter filter) throws CommandException {
+    return changes(keys, filter, Integer.MAX_VALUE);
+  }
+
+  /** The newest changes, without values. None if the user may not read the keys. */
+  private List<HistoryRow> changes(Keys keys, KeyFilter filter, int enough)
+      throws CommandException {
+    HistoryChangesRequest.Builder request =
+        HistoryChangesRequest.newBuilder()
+            .setKey(keys.key())
+            .setRangeEnd(keys.rangeEnd())
+            .setFilter(filter);
+    List<HistoryRow> rows = new ArrayList<>();
+    try {
+      for (int pages = 0; pages < PAGES_MAX && rows.size() < enough; pages++) {
+        HistoryChangesResponse page = source.changes(request.setLimit(enough).build());
+        rows.addAll(page.getRowsList());
+        if (!page.getMore()) {
+          break;
+        }
+        request.setBeforeRevision(page.getBeforeRevision()).setBeforeKey(page.getBeforeKey());
+      }
+    } catch (CommandException e) {
+      requireDenied(e);
+    }
+    return rows;
+  }
+}

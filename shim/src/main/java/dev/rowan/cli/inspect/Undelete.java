@@ -1,0 +1,256 @@
+package dev.rowan.cli.inspect;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.proto.etcdserverpb.Compare;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.proto.rowanpb.HistoryRangeRequest;
+import dev.rowan.proto.rowanpb.HistoryRangeResponse;
+import dev.rowan.proto.rowanpb.HistoryRow;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.ValueForm;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The command {@code undelete}: puts keys back with the bytes that they had. Each key gets a
+ * transaction of its own, which fails if somebody has written the key since Rowan compared it. Not
+ * thread-safe.
+ */
+public final class Undelete {
+  private static final int CALL_SECONDS = 60;
+
+  private final ServedHistory source;
+  private final Request asked;
+  private final Consumer<String> out;
+  private int changed;
+  private int unchanged;
+  private int skipped;
+  private boolean hasObjects;
+
+  /**
+   * What to put back.
+   *
+   * @param prefix whether the name is a prefix even without a slash at its end
+   * @param at the moment to return to; null for the last values of deleted keys
+   * @param since the moment after which deletions count, without {@code at}
+   */
+  public record Request(
+      List<LiveSource> servers,
+      KeyNames names,
+      boolean prefix,
+      @Nullable Moment at,
+      Moment since,
+      Set<Consent> consents) {
+    public Request {
+      servers = List.copyOf(servers);
+      consents = Set.copyOf(consents);
+    }
+  }
+
+  /** What the user allows. Each has a flag of its name. */
+  public enum Consent {
+    /** Without it, the command only shows what it would do. */
+    WRITE,
+    /** Replace values that differ now. */
+    OVERWRITE,
+    /** Put keys back whose leases have ended. They then stay indefinitely. */
+    WITHOUT_LEASE
+  }
+
+  private Undelete(ServedHistory source, Request asked, Consumer<String> out) {
+    this.source = source;
+    this.asked = asked;
+    this.out = out;
+  }
+
+  /**
+   * Prints a line for each key, and writes it if the user has agreed.
+   *
+   * @throws CommandException if nothing is found, or if a key that should be written was skipped
+   */
+  public static void run(Request asked, Consumer<String> out, Consumer<String> notes)
+      throws CommandException {
+    try (ServedHistory source = ServedHistory.open(asked.servers)) {
+      Undelete undelete = new Undelete(source, asked, out);
+      Moment at = undelete.moment(notes);
+      KeySearch search = new KeySearch(source, asked.names);
+      if (!search.find(asked.prefix, keys -> undelete.putBack(keys, at))) {
+        throw search.nothing(
+            at == null
+                ? "no such deletion of "
+                    + search.searched()
+                    + " is known. --at returns to an earlier value"
+                : "Rowan knows no key " + search.searched() + " at that moment",
+            "nothing is known of " + search.searched());
+      }
+      undelete.sumUp(notes);
+    }
+  }
+
+  /** A deleted namespace returns to the moment before its deletion, as in the manifests. */
+  private @Nullable Moment moment(Consumer<String> notes) throws CommandException {
+    DeletedNamespace deleted =
+        asked.at == null && asked.since.equals(Moment.getDefaultInstance())
+            ? DeletedNamespace.find(source, asked.names, Moment.getDefaultInstance())
+            : null;
+    if (deleted == null) {
+      return asked.at;
+    }
+    notes.accept(
+        "these are the keys of revision "
+            + deleted.before()
+            + ", just before the namespace's deletion");
+    return revision(deleted.before());
+  }
+
+  private static Moment revision(long revision) {
+    return Moment.newBuilder().setRevision(revision).build();
+  }
+
+  /** Returns false if there are no such keys. */
+  private boolean putBack(KeyNames.Keys keys, @Nullable Moment at) throws CommandException {
+    Inspection.Question question =
+        at == null
+            ? new Inspection.Question.Deleted(asked.since, Moment.getDefaultInstance())
+            : new Inspection.Question.State(at);
+    Inspection rows =
+        new Inspection(
+            new Inspection.Store.Served(asked.servers),
+            question,
+            asked.names,
+            Inspection.Output.TEXT,
+            true);
+    Set<ByteString> seen = new HashSet<>();
+    new HistoryPages(source, rows, keys)
+        .forEach(
+            ValueForm.RAW,
+            row -> {
+              if (seen.add(row.getKv().getKey())) {
+                putBack(row.getDeleted() ? beforeDeletion(row) : row);
+              }
+            });
+    return !seen.isEmpty();
+  }
+
+  /** An object of a deleted namespace may have been marked for deletion in its last state. */
+  private HistoryRow beforeDeletion(HistoryRow deletion) throws CommandException {
+    long before = deletion.getExplanation().getBeforeNamespaceDeletion();
+    if (before == 0) {
+      return deletion;
+    }
+    HistoryRangeRequest.Builder then =
+        HistoryRangeRequest.newBuilder().setKey(deletion.getKv().getKey()).setAt(revision(before));
+    HistoryRangeResponse found =
+        source.range(then.setForm(ValueForm.RAW).setShowSecrets(true).build());
+    return found.getRowsCount() == 0 ? deletion : found.getRows(0);
+  }
+
+  private void putBack(HistoryRow row) throws CommandException {
+    KeyValue old = row.getKv();
+    RangeRequest read = RangeRequest.newBuilder().setKey(old.getKey()).build();
+    RangeResponse found = source.call(channel -> kv(channel).range(read));
+    KeyValue now = found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
+    boolean exists = now.getModRevision() != 0;
+    boolean leaseEnded = old.getLease() != 0 && !isAlive(old.getLease());
+    if (old.getVersion() == 0) {
+      skip(row, "the history lacks its value");
+    } else if (exists && now.getValue().equals(old.getValue())) {
+      unchanged++;
+    } else if (exists && !asked.consents.contains(Consent.OVERWRITE)) {
+      skip(row, "it has another value now; --overwrite replaces that");
+    } else if (leaseEnded && !asked.consents.contains(Consent.WITHOUT_LEASE)) {
+      skip(row, "its lease has ended; --without-lease puts it back for good");
+    } else if (writes() && !write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision())) {
+      skip(row, "somebody has just written it");
+    } else {
+      changed++;
+      KubernetesObject object = KubernetesObject.of(old.getValue());
+      hasObjects |= object != null && object.encryption() == null;
+      print(exists ? "overwrite" : "create", row, ", " + old.getValue().size() + " bytes");
+    }
+  }
+
+  private boolean writes() {
+    return asked.consents.contains(Consent.WRITE);
+  }
+
+  private boolean isAlive(long leaseId) throws CommandException {
+    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
+    return source
+            .call(channel ->
+                LeaseGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                    .leaseTimeToLive(request))
+            .getTTL()
+        > 0;
+  }
+
+  /** Writes a key if it still has this revision, which is 0 for a missing key. */
+  private boolean write(KeyValue old, long leaseId, long modRevision) throws CommandException {
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setKey(old.getKey()).setValue(old.getValue()).setLease(leaseId);
+    TxnRequest txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(old.getKey())
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(modRevision))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+            .build();
+    try {
+      return source.server().call(channel -> kv(channel).txn(txn)).getSucceeded();
+    } catch (StatusRuntimeException e) {
+      throw source.server().failed("writing " + VisibleText.of(old.getKey().toStringUtf8()), e);
+    }
+  }
+
+  private static KVGrpc.KVBlockingStub kv(Channel channel) {
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void skip(HistoryRow row, String reason) {
+    skipped++;
+    print("skip", row, ": " + reason);
+  }
+
+  private void print(String action, HistoryRow row, String detail) {
+    out.accept("%-9s  %s%s%n".formatted(action, VisibleText.of(HistoryPages.name(row)), detail));
+  }
+
+  private void sumUp(Consumer<String> notes) throws CommandException {
+    if (hasObjects) {
+      notes.accept(
+          "kube-apiserver doesn't check objects that are written past it. Prefer rowan deleted --output manifest");
+    }
+    String counts =
+        "%d, skipped: %d, already as they were: %d".formatted(changed, skipped, unchanged);
+    if (!writes()) {
+      notes.accept(
+          "keys to write: "
+              + counts
+              + (changed == 0 ? "" : ". Nothing is written without --write"));
+    } else if (skipped == 0) {
+      notes.accept("keys written: " + counts);
+    } else {
+      throw new CommandException("keys written: " + counts);
+    }
+  }
+}

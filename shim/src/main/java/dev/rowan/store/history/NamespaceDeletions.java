@@ -1,0 +1,153 @@
+package dev.rowan.store.history;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.index.KeyIndexView;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out when the deletion of a Kubernetes namespace began. Kubernetes marks the namespace
+ * first, then deletes its objects, and deletes its key last. So just before the key's deletion, the
+ * namespace is empty. Blocks on the database. Used by one thread at a time.
+ *
+ * <pre>
+ * revision 11   delete rolebindings/shop/old    earlier: no part of it
+ * revision 20   put namespaces/shop, marked     before = 19
+ * revision 21   delete secrets/shop/token
+ * revision 25   delete namespaces/shop          end = 25
+ * </pre>
+ */
+final class NamespaceDeletions {
+  private static final String NAMESPACES = "namespaces";
+
+  /** Changes of a namespace's key in one read. A deletion has about three. */
+  private static final int CHANGES = 8;
+
+  private final HistoryStore store;
+  private final Predicate<ByteString> searched;
+  private final Map<ByteString, Optional<Deletion>> known = new HashMap<>();
+
+  /**
+   * The deletion of a namespace.
+   *
+   * @param before the last revision before it began
+   * @param end the revision of the key's deletion; {@link Long#MAX_VALUE} if it wasn't deleted yet
+   */
+  record Deletion(long before, long end) {}
+
+  /**
+   * Prepares the search.
+   *
+   * @param searched selects the keys of namespaces that count
+   */
+  NamespaceDeletions(HistoryStore store, Predicate<ByteString> searched) {
+    this.store = store;
+    this.searched = searched;
+  }
+
+  /** Whether a key is that of a namespace, below any prefix. */
+  static boolean isNamespace(ByteString key) {
+    return namespaceKeys(key).contains(key);
+  }
+
+  /**
+   * The last deletion of a key's namespace that began up to a revision; null if there is none.
+   *
+   * @param until must not rise from call to call
+   */
+  @Nullable Deletion last(ByteString key, long until, KeyIndexView view)
+      throws LogException, HistoryRows.GoneException {
+    for (ByteString namespace : namespaceKeys(key)) {
+      Optional<Deletion> found = known.get(namespace);
+      if (found == null || (found.isPresent() && found.get().before >= until)) {
+        found =
+            Optional.ofNullable(searched.test(namespace) ? search(namespace, until, view) : null);
+        known.put(namespace, found);
+      }
+      if (found.isPresent()) {
+        return found.get();
+      }
+    }
+    return null;
+  }
+
+  /**
+   * The keys that an object's namespace may have. One part of the path names the object's resource,
+   * or two do, as in /registry/example.com/widgets/shop/a and /registry/services/specs/shop/a.
+   */
+  private static List<ByteString> namespaceKeys(ByteString key) {
+    List<String> parts = List.of(key.toString(StandardCharsets.ISO_8859_1).split("/", -1));
+    int namespace = parts.size() - 2;
+    List<ByteString> keys = new ArrayList<>();
+    if (namespace >= 1 && parts.get(namespace).equals(NAMESPACES)) {
+      keys.add(key);
+    }
+    if (namespace >= 2) {
+      keys.add(namespaceKey(parts.subList(0, namespace - 1), parts.get(namespace)));
+      String group = parts.get(namespace - 2);
+      if (group.contains(".") || group.equals("services")) {
+        keys.add(namespaceKey(parts.subList(0, namespace - 2), parts.get(namespace)));
+      }
+    }
+    return keys;
+  }
+
+  private static ByteString namespaceKey(List<String> prefix, String name) {
+    String key = String.join("/", prefix) + "/" + NAMESPACES + "/" + name;
+    return ByteString.copyFrom(key, StandardCharsets.ISO_8859_1);
+  }
+
+  private @Nullable Deletion search(ByteString namespace, long until, KeyIndexView view)
+      throws LogException, HistoryRows.GoneException {
+    long afterUntil = RowId.last(until) + 1;
+    long began = firstMarked(namespace, afterUntil, view);
+    if (began > 0) {
+      return new Deletion(began - 1, Long.MAX_VALUE);
+    }
+    List<HistoryPage.Found> deletions = store.changesOf(namespace, afterUntil, true, 1, view);
+    if (deletions.isEmpty()) {
+      return null;
+    }
+    HistoryPage.Found end = deletions.getFirst();
+    began = firstMarked(namespace, end.id(), view);
+    return began == 0 ? null : new Deletion(began - 1, end.revision());
+  }
+
+  /** The first revision of the marked values that directly precede an id; 0 if there are none. */
+  private long firstMarked(ByteString namespace, long beforeId, KeyIndexView view)
+      throws LogException, HistoryRows.GoneException {
+    long first = 0;
+    long before = beforeId;
+    while (true) {
+      List<HistoryPage.Found> changes = store.changesOf(namespace, before, false, CHANGES, view);
+      for (HistoryPage.Found change : changes) {
+        if (change.deleted() || !isMarked(change)) {
+          return first;
+        }
+        first = change.revision();
+        before = change.id();
+      }
+      if (changes.size() < CHANGES) {
+        return first;
+      }
+    }
+  }
+
+  private boolean isMarked(HistoryPage.Found put) throws LogException, HistoryRows.GoneException {
+    ByteString value = store.rows().whole(new long[] {put.id()}).getFirst().value();
+    Optional<KubernetesObject> object =
+        store.decoding().get(() -> Optional.ofNullable(KubernetesObject.of(put.key(), value)));
+    return object
+        .filter(each -> each.kind().equals("Namespace") && each.isTerminating())
+        .isPresent();
+  }
+}

@@ -1,0 +1,65 @@
+// The chart of writes over time. A click on a bar chooses the moment.
+
+import {call, isRevision} from './api.js';
+import {h, timeText} from './elements.js';
+import {count, size, time, zone} from './format.js';
+
+/** How much longer the chart's span is after each step outwards. */
+const ZOOM = 8;
+
+/**
+ * The chart, which fills itself. It stays empty if the store has no times.
+ *
+ * @param at the chosen moment, as URLs have it
+ * @param go takes the moment of a bar
+ */
+export function activity(at, go, signal) {
+  const chart = h('figure', {class: 'activity'});
+  const load = async (request, pressed) => {
+    const answer = await call('history/activity', request, signal).catch(() => ({}));
+    if (answer.moments) {
+      chart.replaceChildren(...drawing(answer, at, go, load));
+      chart.querySelector(`[data-zoom=${pressed}]`)?.focus();
+    }
+  };
+  load({});
+  return chart;
+}
+
+function drawing({moments, oldest, bytes = 0}, at, go, load) {
+  const steps = moments.slice(1).map((end, i) => ({
+    from: Number(moments[i].time_ms), to: Number(end.time_ms), revision: Number(end.revision),
+    writes: end.revision - moments[i].revision,
+  }));
+  const [first, last] = [steps[0], steps.at(-1)];
+  const chosen = at && steps.find(step => isRevision(at) ? step.revision >= Number(at) : step.to >= Date.parse(at));
+  const most = Math.max(1, ...steps.map(step => step.writes));
+  const bars = steps.map(step => {
+    const label = `${count(step.writes, 'write')} up to ${time(step.to)}`;
+    const fill = h('span');
+    // The root keeps a few writes visible next to a burst.
+    fill.style.height = `${100 * Math.sqrt(step.writes / most)}%`;
+    return h('button', {
+      type: 'button', title: label, 'aria-label': label, 'aria-current': step === chosen ? 'true' : null,
+      tabindex: step === (chosen || last) ? 0 : -1, click: () => go(new Date(step.to).toISOString()),
+    }, fill);
+  });
+  const zoom = (direction, label, factor) => h('button', {type: 'button', class: 'small', 'data-zoom': direction, click: () => {
+    const middle = (chosen || last).to;
+    const half = Math.round(Math.max(30000, (last.to - first.from) * factor / 2));
+    load({since_ms: String(Math.max(1, middle - half)), until_ms: String(middle + half)}, direction);
+  }}, label);
+  return [
+    h('div', {class: 'bars', role: 'group', 'aria-label': 'Writes over time. Each bar chooses a moment.', keydown: move}, bars),
+    h('div', {class: 'axis quiet'}, timeText(first.from, 'short'), h('span', {}, 'writes, with leases and events'), timeText(last.to, 'short')),
+    h('figcaption', {},
+      h('span', {class: 'quiet'}, 'The history begins ', timeText(oldest.time_ms, 'exact'), ` ${zone()}`,
+        Number(bytes) > 0 && `, and holds ${size(bytes)} beyond the store`, '.'),
+      zoom('in', 'Zoom in', 1 / ZOOM), zoom('out', 'Zoom out', ZOOM)),
+  ];
+}
+
+function move(event) {
+  const next = {ArrowLeft: event.target.previousSibling, ArrowRight: event.target.nextSibling}[event.key];
+  next?.focus();
+}

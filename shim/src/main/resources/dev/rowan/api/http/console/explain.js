@@ -1,0 +1,62 @@
+// What a change did, and who made it. The server decodes two values for each change, so lists show
+// their rows first.
+
+import {call} from './api.js';
+import {fromText, show} from './bytes.js';
+import {h} from './elements.js';
+
+const KNOWN_MAX = 5000;
+const DIFFERENCES_MAX = 3;
+
+/** Explanations by revision and key. */
+const known = new Map();
+
+function idOf(row) {
+  return `${row.kv.mod_revision} ${row.kv.key}`;
+}
+
+/** A row's explanation; undefined until it has arrived. */
+export function explanationOf(row) {
+  return row.explanation ?? known.get(idOf(row));
+}
+
+/**
+ * Fetches the explanations of a page, and calls `draw` whenever some have arrived. A failure leaves
+ * the list as it is.
+ *
+ * @param request the one that has returned the rows
+ */
+export async function explain(request, rows, signal, draw) {
+  if (known.size > KNOWN_MAX) {
+    known.clear();
+  }
+  let left = rows.length;
+  let asked = {...request, explain: true, until: {revision: rows[0]?.kv.mod_revision}};
+  while (left > 0 && !rows.every(explanationOf)) {
+    const answer = await call('history/changes', {...asked, limit: left}, signal).catch(() => ({}));
+    for (const row of answer.rows ?? []) {
+      known.set(idOf(row), row.explanation ?? {});
+    }
+    draw();
+    left = answer.more ? left - (answer.rows?.length ?? 0) : 0;
+    asked = {...asked, before_revision: answer.before_revision, before_key: answer.before_key};
+  }
+}
+
+/** A row's differences and its manager, such as "image: web:1 → web:2, by helm". */
+export function whatChanged(row) {
+  const {differences = [], more_differences: more = 0, manager, status_only: isStatus} = explanationOf(row) ?? {};
+  const shown = differences.slice(0, isStatus ? 1 : DIFFERENCES_MAX);
+  const others = differences.length - shown.length + Number(more);
+  const parts = [
+    ...shown.map(({path = '', field, text = ''}) => h('span', {title: visible(path)},
+      field && [h('span', {class: 'name'}, visible(isStatus ? `status ${field}` : field)), ': '], visible(text))),
+    others > 0 && `${others} more`,
+    manager && h('span', {class: 'quiet'}, 'by ', visible(manager)),
+  ].filter(Boolean);
+  return h('span', {class: isStatus ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
+}
+
+function visible(text) {
+  return show(fromText(text.replace(/\s+/g, ' ')));
+}

@@ -1,0 +1,171 @@
+// What was deleted, as incidents: a namespace with its objects, or keys that went together.
+
+import {moment} from './api.js';
+import {show} from './bytes.js';
+import {chart, firstPage, nextPage} from './changes.js';
+import {flat, h, keyText, notice, problem, timeText} from './elements.js';
+import {count, size} from './format.js';
+import {objectOf} from './kubernetes.js';
+import {sinceField} from './moment.js';
+import {link, reload} from './place.js';
+import {hasObjects, keyCells, keyHeads, timeHead} from './rows.js';
+import {heading, keyLink, noiseField, pages, range, scopeForm} from './scope.js';
+import {putBack, undelete} from './undelete.js';
+
+/** Deletions in the first request, which shows the view, and in the later ones. */
+const FIRST_ROWS = 100;
+const ROWS = 500;
+
+/** A view reads on until it has this many incidents or deletions. */
+const INCIDENTS_MAX = 100;
+const DELETIONS_MAX = 20000;
+
+/** The longest pause within an incident. Without times, it counts in revisions. */
+const PAUSE_MS = 10000;
+const PAUSE_REVISIONS = 50;
+
+export async function incidents(place, signal) {
+  const {below = '', at, page = ''} = place.values;
+  const fields = {deletions_only: true, explain: true};
+  const {answer, remark} = await firstPage(place, {...fields, limit: FIRST_ROWS}, signal);
+  const found = {all: [], open: new Map(), deletions: 0};
+  const list = h('div', {});
+  const readOn = async () => {
+    for (let last = answer; ;) {
+      (last.rows ?? []).forEach(row => add(found, row, below));
+      const next = nextPage(last);
+      const goesOn = next && found.all.length < INCIDENTS_MAX && found.deletions < DELETIONS_MAX;
+      list.replaceChildren(...flat([
+        h('p', {class: 'quiet', id: 'summary'}, summary(found, page, next, goesOn)),
+        found.all.length > 0 && table(place, found.all),
+        !goesOn && pages(place, page && {page: ''}, next),
+      ]));
+      if (!goesOn) {
+        return;
+      }
+      last = (await firstPage({...place, values: {...place.values, ...next}}, {...fields, limit: ROWS}, signal)).answer;
+    }
+  };
+  readOn().catch(error => {
+    if (error.needsLogin) {
+      reload();
+    } else if (!signal.aborted) {
+      list.append(problem(error, reload));
+    }
+  });
+  return {
+    title: `Deleted ${show(below)}`,
+    shown: at && moment(at),
+    content: [heading(place, 'Deleted'), chart(place, signal), scopeForm(place, sinceField(place), noiseField(place)), remark, list],
+  };
+}
+
+function summary({all, deletions}, page, next, goesOn) {
+  if (all.length === 0) {
+    return goesOn ? 'Nothing so far. Searching on …' : `Nothing ${page ? 'else ' : ''}was deleted in this time.`;
+  }
+  return `${count(deletions, 'deletion')} in ${count(all.length, 'incident')}, newest first`
+    + (goesOn ? '. Counting on …' : next ? '. The oldest incidents may continue on the next page.' : '');
+}
+
+/** Adds a deletion, which is older than all before it, to its incident. */
+function add(found, row, below) {
+  const key = atob(row.kv.key);
+  const object = objectOf(key);
+  const before = Number(row.explanation?.before_namespace_deletion ?? 0);
+  const [revision, millis] = [Number(row.kv.mod_revision), Number(row.time_ms ?? 0)];
+  // Below another --etcd-prefix, a key still ends with its namespace and its name.
+  const namespace = before ? key.split('/').at(/\/namespaces\/[^/]+$/.test(key) ? -1 : -2) : object?.namespace;
+  const folder = namespace ? '' : object?.folder ?? /^\/?[^/]*\/?/.exec(key)[0];
+  const id = JSON.stringify([before, namespace, folder]);
+  let incident = found.open.get(id);
+  const isLater = incident && (millis ? incident.millis - millis > PAUSE_MS : incident.first - revision > PAUSE_REVISIONS);
+  if (!incident || (isLater && !before)) {
+    incident = {
+      namespace, isWhole: before > 0, below: folder.startsWith(below) ? folder : below, key, object,
+      last: revision, deleted: new Map(), kinds: new Set(),
+    };
+    found.open.set(id, incident);
+    found.all.push(incident);
+  }
+  Object.assign(incident, {first: revision, millis, before: before || revision - 1});
+  incident.deleted.set(key, Boolean(row.explanation?.exists_now));
+  incident.kinds.add(object?.kind);
+  found.deletions++;
+}
+
+function table(place, all) {
+  return h('table', {class: 'list stacked incidents'},
+    h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Deleted'), h('th', {}, 'Now'), h('td', {colspan: 2}))),
+    h('tbody', {}, all.map(each => {
+      const scope = {below: each.below, namespace: each.namespace, text: place.values.text};
+      const back = [...each.deleted.values()].filter(Boolean).length;
+      const href = link(place, 'incident', {
+        ...scope, noise: place.values.noise, since: each.before, until: each.last, whole: each.isWhole ? 1 : '', at: '',
+      });
+      return h('tr', {},
+        h('td', {class: 'time'}, timeText(each.millis, 'short')),
+        h('td', {class: 'main'}, h('a', {href}, titleOf(each))),
+        h('td', {class: 'time'}, back === each.deleted.size
+          ? h('span', {class: 'kind created'}, back === 1 ? 'exists again' : 'all exist again')
+          : h('span', {class: 'kind deleted'}, back > 0 ? `${each.deleted.size - back} missing` : 'missing')),
+        h('td', {class: 'time'}, h('a', {class: 'before', href: link(place, 'keys', {...scope, at: each.before})}, 'Just before')),
+        h('td', {class: 'time'}, h('a', {class: 'button small', href}, 'Bring back')));
+    })));
+}
+
+function titleOf({isWhole, namespace, below, key, object, deleted, kinds}) {
+  const where = namespace ? ` in ${show(namespace)}` : '';
+  if (isWhole) {
+    return [h('strong', {}, `namespace ${show(namespace)}`), `, ${count(deleted.size, 'object')}`];
+  }
+  if (!object) {
+    return deleted.size === 1 ? keyText(key) : [`${count(deleted.size, 'key')} below `, keyText(below)];
+  }
+  if (deleted.size === 1) {
+    return `${show(object.kind)} ${show(object.name)}${where}`;
+  }
+  const named = [...kinds].slice(0, 4).map(show).join(', ') + (kinds.size > 4 ? ' …' : '');
+  return [`${count(deleted.size, 'object')}${where}`, h('span', {class: 'quiet'}, ` (${named})`)];
+}
+
+/** One incident: how to bring it back, and its deletions. */
+export async function incident(place, signal) {
+  const {below = '', namespace = '', since, until, whole, page} = place.values;
+  const {answer, remark} = await firstPage(place, {deletions_only: true, explain: true, limit: FIRST_ROWS}, signal);
+  const rows = answer.rows ?? [];
+  const keys = rows.map(row => atob(row.kv.key));
+  const asObjects = hasObjects(keys);
+  const title = whole ? `Namespace ${show(namespace)} was deleted` : `Deleted ${namespace ? 'in' : 'below'} ${show(namespace || below)}`;
+  return {
+    title,
+    content: [
+      h('h1', {tabindex: -1, id: 'title'}, title),
+      rows.length > 0 && h('p', {class: 'quiet'}, timeText(rows[0].time_ms), ' · ',
+        h('a', {href: link(place, 'keys', {below, namespace, at: since})}, `Just before, at revision ${since}`)),
+      remark,
+      rows.length === 0 ? notice('', 'The history has no such deletions.') : [
+        asObjects || namespace
+          ? undelete({...range(place), deleted_since: moment(since), at: moment(until)}, namespace || below, since, signal)
+          : putBack(keys.length === 1 && !answer.more ? keys[0] : below, since),
+        h('h2', {}, 'Deletions'),
+        deletions(place, rows, asObjects),
+      ],
+      pages(place, page && {page: ''}, nextPage(answer)),
+    ],
+  };
+}
+
+function deletions(place, rows, asObjects) {
+  return h('table', {class: 'list stacked', id: 'deletions'},
+    h('thead', {}, h('tr', {}, timeHead(), keyHeads(asObjects), h('th', {class: 'number'}, 'Size'), h('th', {}, 'Now'))),
+    h('tbody', {}, rows.map(row => {
+      const key = atob(row.kv.key);
+      const exists = row.explanation?.exists_now;
+      return h('tr', {},
+        h('td', {class: 'time'}, timeText(row.time_ms, 'short')),
+        keyCells(place, key, keyLink(place, key, {rev: row.kv.mod_revision}), asObjects),
+        h('td', {class: 'number'}, size(row.value_bytes ?? 0)),
+        h('td', {class: 'time'}, h('span', {class: exists ? 'kind created' : 'kind deleted'}, exists ? 'exists again' : 'missing')));
+    })));
+}

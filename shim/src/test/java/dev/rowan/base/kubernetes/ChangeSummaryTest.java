@@ -1,0 +1,89 @@
+package dev.rowan.base.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.Difference;
+import dev.rowan.proto.rowanpb.Explanation;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ChangeSummaryTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("/registry/deployments/shop/web");
+
+  /** Its image and generation, the second of each manager's last change, and its ready pods. */
+  private static final String WEB =
+      """
+      {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"containers": [{"name": "web", "image": "%s"}]},
+       "metadata": {"name": "web", "generation": %d, "managedFields": [
+        {"manager": "helm", "time": "2026-12-18T03:10:0%dZ", "fieldsV1": {"f:spec": {"f:image": {}}}},
+        {"manager": "controller", "time": "2026-12-18T03:10:0%dZ", "subresource": "status",
+         "fieldsV1": {"f:status": {"f:ready": {}}}}]}, "status": {"ready": %d}}
+      """;
+
+  private static Explanation between(ByteString key, String before, String after) {
+    return ChangeSummary.of(
+            key, ByteString.copyFromUtf8(before), ByteString.copyFromUtf8(after), false)
+        .build();
+  }
+
+  /**
+   * In the second case, the manager's time stays, because its last change was in the same second.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 1})
+  void aChangeNamesItsFieldAndItsManager(int second) {
+    Explanation change =
+        between(KEY, WEB.formatted("1.20", 1, 1, 1, 0), WEB.formatted("1.30", 2, second, 1, 0));
+
+    assertThat(change.getDifferencesList())
+        .containsExactly(
+            Difference.newBuilder()
+                .setPath("spec.containers[web].image")
+                .setField("image")
+                .setText("1.20 → 1.30")
+                .build());
+    assertThat(change.getManager()).isEqualTo("helm");
+    assertThat(change.getStatusOnly()).isFalse();
+  }
+
+  @Test
+  void aChangeOfStatusIsMarked() {
+    Explanation change =
+        between(KEY, WEB.formatted("1.20", 1, 1, 1, 0), WEB.formatted("1.20", 1, 1, 2, 3));
+
+    assertThat(change.getStatusOnly()).isTrue();
+    assertThat(change.getManager()).isEqualTo("controller");
+  }
+
+  @Test
+  void nobodyIsBlamedWithoutATrace() {
+    assertThat(
+            between(KEY, WEB.formatted("1.20", 1, 1, 5, 0), WEB.formatted("1.30", 2, 1, 5, 0))
+                .getManager())
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{\"apiVersion\": \"v1\", \"kind\": \"Secret\", \"data\": {\"a\": \"%1$s\"}, \"metadata\": {\"annotations\": {\"copy\": \"%1$s\"}}}",
+        "{\"apiVersion\": \"v1\", \"kind\": \"Secret\", \"stringData\": {\"a\": \"%s\"}}",
+        "damaged: %s"
+      })
+  void theValuesOfSecretsStayHidden(String secret) {
+    Explanation change =
+        between(
+            ByteString.copyFromUtf8("/registry/secrets/shop/a"),
+            secret.formatted("b2xk"),
+            secret.formatted("bmV3"));
+
+    assertThat(change.toString()).doesNotContain("b2xk", "bmV3");
+  }
+
+  @Test
+  void otherValuesAreComparedAsText() {
+    assertThat(between(KEY, "red", "green").getDifferences(0).getText()).isEqualTo("red → green");
+  }
+}
