@@ -136,7 +136,7 @@ class ConsoleIT extends OpenConsole {
 
     browser.run("document.getElementById('moment').focus()");
     browser.press(Browser.ENTER);
-    awaitText("dialog", "Which moment");
+    awaitText("dialog[open]", "Which moment");
     browser.run("document.getElementById('at-revision').focus()");
     browser.press(before + Browser.ENTER);
 
@@ -156,6 +156,7 @@ class ConsoleIT extends OpenConsole {
         browser.run("return document.querySelector('.timeline time').title").getAsString();
 
     browser.click("#moment");
+    awaitText("dialog[open]", "The history begins");
     var _ =
         browser.run(
             "document.getElementById('at-time').value = arguments[0]",

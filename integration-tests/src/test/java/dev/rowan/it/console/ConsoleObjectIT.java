@@ -17,6 +17,7 @@ class ConsoleObjectIT extends OpenConsole {
     open("key?key=" + Shop.WEB);
     awaitText("pre", "apiVersion: apps/v1", "replicas: 3");
 
+    awaitText(".timeline", "replicas: 2 → 3");
     browser.click(".timeline li:nth-child(2) a");
     awaitText("pre", "replicas: 2");
     browser.click("#tab-Difference");
@@ -37,6 +38,7 @@ class ConsoleObjectIT extends OpenConsole {
     open("key?key=/busy/a");
     awaitText("pre", "value 101");
 
+    awaitText(".timeline", "value 100 → value 101");
     browser.click(".timeline > .button");
 
     awaitText(".timeline", "created");

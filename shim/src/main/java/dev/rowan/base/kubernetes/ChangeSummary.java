@@ -21,6 +21,8 @@ public final class ChangeSummary {
       Set.of(
           "kubectl.kubernetes.io/last-applied-configuration",
           "objectset.rio.cattle.io/applied",
+          "deployment.kubernetes.io/desired-replicas",
+          "deployment.kubernetes.io/max-replicas",
           "deployment.kubernetes.io/revision",
           "deprecated.daemonset.template.generation",
           "endpoints.kubernetes.io/last-change-trigger-time");

@@ -8,12 +8,12 @@ import {count, size, time, zone} from './format.js';
 const ZOOM = 8;
 
 /**
- * The chart, which fills itself. It stays empty if the store has no times.
+ * The chart. It is empty if the store has no times.
  *
  * @param at the chosen moment, as URLs have it
  * @param go takes the moment of a bar
  */
-export function activity(at, go, signal) {
+export async function activity(at, go, signal) {
   const chart = h('figure', {class: 'activity'});
   const load = async (request, pressed) => {
     const answer = await call('history/activity', request, signal).catch(() => ({}));
@@ -22,7 +22,7 @@ export function activity(at, go, signal) {
       chart.querySelector(`[data-zoom=${pressed}]`)?.focus();
     }
   };
-  load({});
+  await load({});
   return chart;
 }
 

@@ -4,7 +4,7 @@ import {OUT_OF_RANGE, call, moment} from './api.js';
 import {activity} from './activity.js';
 import {show} from './bytes.js';
 import {h, momentText, notice, timeText} from './elements.js';
-import {explain, whatChanged} from './explain.js';
+import {explain, isStatus, whatChanged} from './explain.js';
 import {count} from './format.js';
 import {noteOldest, sinceField} from './moment.js';
 import {change} from './place.js';
@@ -15,17 +15,15 @@ const PAGE = 100;
 
 export async function changes(place, signal) {
   const {below = '', at, page = ''} = place.values;
-  const {answer, request, ask, remark} = await firstPage(place, {limit: PAGE}, signal);
+  const [{answer, request, ask, remark}, writes] = await Promise.all([firstPage(place, {limit: PAGE}, signal), chart(place, signal)]);
   const rows = answer.rows ?? [];
   const nothing = `Nothing ${page ? 'else ' : ''}was changed in this time.`;
-  const cells = rows.map(row => h('td', {class: 'told'}, whatChanged(row)));
-  explain(request, rows, signal, () => rows.forEach((row, i) => cells[i].replaceChildren(whatChanged(row))));
   return {
     title: `Changes ${show(below)}`,
     shown: at && moment(at),
     content: [
       heading(place, 'Changes'),
-      chart(place, signal),
+      writes,
       scopeForm(place, sinceField(place), noiseField(place)),
       remark,
       rows.length === 0 && answer.more
@@ -33,7 +31,7 @@ export async function changes(place, signal) {
         : h('p', {class: 'quiet', id: 'summary'}, rows.length > 0
           ? `${count(rows.length, 'change')}${answer.more || page ? ' on this page' : ''}, newest first`
           : nothing),
-      rows.length > 0 && table(place, rows, cells),
+      rows.length > 0 && explained(place, request, rows, signal),
       pages(place, page && {page: ''}, rows.length > 0 && nextPage(answer)),
     ],
   };
@@ -82,11 +80,32 @@ export function nextPage(answer) {
   return Boolean(answer.more) && {page: `${answer.before_revision}:${atob(answer.before_key ?? '')}`};
 }
 
-function table(place, rows, cells) {
+/** The table, which gets its explanations later. Changes of status are then folded. */
+function explained(place, request, rows, signal) {
+  const list = table(place, rows);
+  const label = h('span', {});
+  const tick = h('input', {type: 'checkbox', id: 'status', change: () => draw()});
+  const unfold = h('p', {hidden: true}, h('label', {}, tick, label));
+  const draw = () => {
+    rows.forEach((row, i) => {
+      const line = list.tBodies[0].rows[i];
+      line.lastChild.replaceChildren(whatChanged(row));
+      line.hidden = isStatus(row) && !tick.checked;
+    });
+    const folded = rows.filter(isStatus).length;
+    label.textContent = ` Show ${count(folded, 'change')} of status`;
+    unfold.hidden = folded === 0;
+  };
+  draw();
+  explain(request, rows, signal, draw);
+  return [unfold, list];
+}
+
+function table(place, rows) {
   const asObjects = hasObjects(rows.map(row => atob(row.kv.key)));
   return h('table', {class: 'list stacked'},
     h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(asObjects), h('th', {}, 'What, and by whom'))),
-    h('tbody', {}, rows.map((row, i) => {
+    h('tbody', {}, rows.map(row => {
       const key = atob(row.kv.key);
       const revision = Number(row.kv.mod_revision);
       const kind = kindOfChange(row);
@@ -94,6 +113,6 @@ function table(place, rows, cells) {
         h('td', {class: 'time'}, timeText(row.time_ms, 'short')),
         h('td', {}, h('span', {class: `kind ${kind}`}, kind)),
         keyCells(place, key, keyLink(place, key, {rev: revision, with: kind === 'changed' ? revision - 1 : ''}), asObjects),
-        cells[i]);
+        h('td', {class: 'told'}));
     })));
 }

@@ -16,8 +16,13 @@ function idOf(row) {
 }
 
 /** A row's explanation; undefined until it has arrived. */
-export function explanationOf(row) {
+function explanationOf(row) {
   return row.explanation ?? known.get(idOf(row));
+}
+
+/** Whether a change is known to have changed only the status. */
+export function isStatus(row) {
+  return Boolean(explanationOf(row)?.status_only);
 }
 
 /**
@@ -45,16 +50,16 @@ export async function explain(request, rows, signal, draw) {
 
 /** A row's differences and its manager, such as "image: web:1 → web:2, by helm". */
 export function whatChanged(row) {
-  const {differences = [], more_differences: more = 0, manager, status_only: isStatus} = explanationOf(row) ?? {};
-  const shown = differences.slice(0, isStatus ? 1 : DIFFERENCES_MAX);
+  const {differences = [], more_differences: more = 0, manager} = explanationOf(row) ?? {};
+  const shown = differences.slice(0, isStatus(row) ? 1 : DIFFERENCES_MAX);
   const others = differences.length - shown.length + Number(more);
   const parts = [
     ...shown.map(({path = '', field, text = ''}) => h('span', {title: visible(path)},
-      field && [h('span', {class: 'name'}, visible(isStatus ? `status ${field}` : field)), ': '], visible(text))),
+      field && [h('span', {class: 'name'}, visible(isStatus(row) ? `status ${field}` : field)), ': '], visible(text))),
     others > 0 && `${others} more`,
     manager && h('span', {class: 'quiet'}, 'by ', visible(manager)),
   ].filter(Boolean);
-  return h('span', {class: isStatus ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
+  return h('span', {class: isStatus(row) ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
 }
 
 function visible(text) {

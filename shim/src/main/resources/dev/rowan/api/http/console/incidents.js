@@ -27,7 +27,7 @@ const PAUSE_REVISIONS = 50;
 export async function incidents(place, signal) {
   const {below = '', at, page = ''} = place.values;
   const fields = {deletions_only: true, explain: true};
-  const {answer, remark} = await firstPage(place, {...fields, limit: FIRST_ROWS}, signal);
+  const [{answer, remark}, writes] = await Promise.all([firstPage(place, {...fields, limit: FIRST_ROWS}, signal), chart(place, signal)]);
   const found = {all: [], open: new Map(), deletions: 0};
   const list = h('div', {});
   const readOn = async () => {
@@ -56,7 +56,7 @@ export async function incidents(place, signal) {
   return {
     title: `Deleted ${show(below)}`,
     shown: at && moment(at),
-    content: [heading(place, 'Deleted'), chart(place, signal), scopeForm(place, sinceField(place), noiseField(place)), remark, list],
+    content: [heading(place, 'Deleted'), writes, scopeForm(place, sinceField(place), noiseField(place)), remark, list],
   };
 }
 
@@ -97,7 +97,7 @@ function add(found, row, below) {
 function table(place, all) {
   return h('table', {class: 'list stacked incidents'},
     h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Deleted'), h('th', {}, 'Now'), h('td', {colspan: 2}))),
-    h('tbody', {}, all.map(each => {
+    h('tbody', {}, all.toSorted((one, other) => other.first - one.first).map(each => {
       const scope = {below: each.below, namespace: each.namespace, text: place.values.text};
       const back = [...each.deleted.values()].filter(Boolean).length;
       const href = link(place, 'incident', {
@@ -141,7 +141,7 @@ export async function incident(place, signal) {
     title,
     content: [
       h('h1', {tabindex: -1, id: 'title'}, title),
-      rows.length > 0 && h('p', {class: 'quiet'}, timeText(rows[0].time_ms), ' · ',
+      rows.length > 0 && h('p', {class: 'quiet'}, !page && ['Last deletion: ', timeText(rows[0].time_ms), ' · '],
         h('a', {href: link(place, 'keys', {below, namespace, at: since})}, `Just before, at revision ${since}`)),
       remark,
       rows.length === 0 ? notice('', 'The history has no such deletions.') : [

@@ -68,7 +68,7 @@ export function pastSign(place, shown) {
   h('a', {class: 'button', href: change(place, {at: ''})}, 'Back to now')];
 }
 
-function choose(place) {
+async function choose(place) {
   const dialog = document.getElementById('dialog');
   const go = at => {
     dialog.close();
@@ -87,7 +87,7 @@ function choose(place) {
   };
   dialog.replaceChildren(...flat([
     h('h2', {id: 'dialog-title'}, 'Which moment do you want to see?'),
-    activity(at, go),
+    await activity(at, go),
     h('div', {class: 'choices'},
       h('button', {type: 'button', class: at ? '' : 'chosen', click: () => go('')}, 'Now'),
       AGO.map(([minutes, label]) =>

@@ -3,12 +3,12 @@
 import {OUT_OF_RANGE, call, moment} from './api.js';
 import {fromHex, show, toArray, toText} from './bytes.js';
 import {KEY_CHARS_MAX, copyButton, download, h, notice, timeText} from './elements.js';
-import {explain} from './explain.js';
+import {explain, isStatus} from './explain.js';
 import {number, size, time} from './format.js';
 import {objectOf, ownersOf, secretValues} from './kubernetes.js';
 import {noteOldest} from './moment.js';
 import {change, link, reload} from './place.js';
-import {isStatus, timeline} from './timeline.js';
+import {timeline} from './timeline.js';
 import {putBack, undelete} from './undelete.js';
 import {bytesView, diffView, indentJson, textView} from './value.js';
 

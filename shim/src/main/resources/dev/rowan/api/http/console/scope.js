@@ -128,14 +128,12 @@ export function scopeForm(place, ...more) {
   return filters;
 }
 
-/** The kinds that the store has. They are known from the last view, so that the field doesn't jump. */
+/** The kinds that the store had at the last view. */
 let kinds = [];
 
 function kindField(prefix, choose) {
   const select = h('select', {id: 'kind', change: () => choose(select.value)});
-  const whole = field('kind', 'Kind', select);
   const fill = () => {
-    whole.hidden = kinds.length === 0;
     select.replaceChildren(h('option', {value: ''}, 'all'), ...kinds.map(each =>
       h('option', {value: each.prefix, selected: prefix.startsWith(each.prefix)}, show(each.kind))));
   };
@@ -146,7 +144,7 @@ function kindField(prefix, choose) {
       fill();
     }
   });
-  return whole;
+  return field('kind', 'Kind', select);
 }
 
 /** Whether the keys may be those of a kube-apiserver, which has namespaces. */

@@ -1,7 +1,7 @@
 // The changes of one key. Each says what it changed and who made it. Changes of status are folded.
 
 import {flat, h, timeText} from './elements.js';
-import {explanationOf, whatChanged} from './explain.js';
+import {isStatus, whatChanged} from './explain.js';
 import {count, time, zone} from './format.js';
 import {change} from './place.js';
 import {kindOfChange} from './rows.js';
@@ -25,10 +25,6 @@ export function timeline({place, rows, revision}, answer) {
     !answer.more && rows.length > 0 && !rows.some(row => row.kv.version === '1') &&
       h('p', {class: 'quiet'}, 'The history has no older changes of this key.'));
   return {element, draw};
-}
-
-export function isStatus(row) {
-  return Boolean(explanationOf(row)?.status_only);
 }
 
 /** Joins neighbours that have only changed the status. */
