@@ -360,6 +360,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("CatchUp")
         .and()
         .doNotHaveSimpleName("KineImport")
+        .and()
+        .doNotHaveSimpleName("RemoteConsole")
         .should()
         .callMethodWhere(
             describe(

@@ -206,8 +206,17 @@ public final class LiveEtcd implements AutoCloseable {
     String why =
         status.getDescription() == null ? status.getCode().name() : status.getDescription();
     Throwable cause = status.getCause();
+    String detail = cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage();
+    String advice = why.equals(EtcdError.USER_EMPTY.text()) ? ". Name a user with --user" : "";
     return new CommandException(
-        doing + " at " + source + ": " + why + (cause == null ? "" : ": " + cause.getMessage()), e);
+        doing
+            + " at "
+            + source
+            + ": "
+            + why.replaceFirst("\\s*Channel Pipeline: .*", "")
+            + detail
+            + advice,
+        e);
   }
 
   @Override

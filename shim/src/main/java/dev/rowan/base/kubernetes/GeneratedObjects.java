@@ -41,7 +41,6 @@ final class GeneratedObjects {
           "ReplicationController", Set.of("Pod"),
           "StatefulSet", Set.of("Pod", "ControllerRevision"),
           "DaemonSet", Set.of("Pod", "ControllerRevision"),
-          "CronJob", Set.of("Job"),
           "Job", Set.of("Pod"));
 
   private static final Set<String> CONFIG_MAPS =
@@ -78,6 +77,11 @@ final class GeneratedObjects {
     }
     if (isRecreated(object, tree)) {
       return Omission.RECREATED;
+    }
+    if (kind.equals("Job")
+        && object.controller().kind().equals("CronJob")
+        && ServerFields.hasEnded(tree)) {
+      return Omission.PAST_RUN;
     }
     if (kind.equals("Pod") && hasEnded(tree)) {
       return Omission.FINISHED;

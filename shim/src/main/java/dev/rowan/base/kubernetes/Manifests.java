@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -108,6 +109,25 @@ public final class Manifests {
     return object.is("", "Endpoints") && services.contains(object.namespace() + "/" + object.name())
         ? Manifest.without(Manifest.entry(object), Omission.RECREATED)
         : printer.created(object);
+  }
+
+  /** Names an object whose successor has other content. The manifests never overwrite one. */
+  public void compare(KubernetesObject now, KubernetesObject former) {
+    if (!Objects.equals(content(now), content(former))) {
+      leaveOut(former, Omission.REPLACED);
+    }
+  }
+
+  /** The fields that a manifest would set, apart from references to other objects. */
+  private static @Nullable JsonObject content(KubernetesObject object) {
+    JsonObject tree = object.tree();
+    if (tree != null) {
+      new ServerFields(object, tree, object.managers(), _ -> {}).remove();
+      tree.keySet().removeAll(Set.of("apiVersion", "status"));
+      Json.object(tree, "metadata").keySet().retainAll(Set.of("labels", "annotations"));
+      Json.object(tree, "spec").remove("volumeName");
+    }
+    return tree;
   }
 
   /** Adds an object that is back, if it lacks owners that it had. */

@@ -19,6 +19,10 @@ public record Omission(Fate fate, String reason) {
   static final Omission RECREATED = new Omission(Fate.GENERATED, "Kubernetes creates it again");
   static final Omission RECORD =
       new Omission(Fate.GENERATED, "it only reports on the cluster or holds a place");
+  static final Omission PAST_RUN =
+      new Omission(Fate.GENERATED, "it is a finished run of a CronJob");
+  static final Omission REPLACED =
+      new Omission(Fate.LEFT_OUT, "it exists again with other content (rowan history shows both)");
   static final Omission REQUEST =
       new Omission(Fate.LEFT_OUT, "it is a request, which would run again");
   static final Omission FINISHED =
@@ -43,7 +47,7 @@ public record Omission(Fate fate, String reason) {
     return new Omission(
         Fate.GENERATED,
         switch (kind) {
-          case "CronJob" -> "its CronJob starts new Jobs";
+          case "Job" -> "its Job creates pods whenever it runs";
           case "Deployment" -> "its Deployment creates the current one again; older ones are lost";
           default -> "its " + kind + " creates a new one";
         });

@@ -87,7 +87,8 @@ final class ServerFields {
     removeState();
     JsonObject metadata = Json.object(tree, "metadata");
     if (!Collections.disjoint(Json.object(metadata, "annotations").keySet(), LAST_APPLIED)) {
-      changes.accept("It lacks its last-applied annotation. The next apply writes a new one.");
+      changes.accept(
+          "It lacks its last-applied annotation. Apply its unchanged file once, or the next kubectl apply keeps the fields that you remove.");
     }
     if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
       changes.accept("Its rollout history starts again.");
@@ -183,7 +184,7 @@ final class ServerFields {
     }
   }
 
-  private static boolean hasEnded(JsonObject job) {
+  static boolean hasEnded(JsonObject job) {
     return Json.objects(Json.object(job, "status"), "conditions").stream()
         .anyMatch(condition ->
             Set.of("Complete", "Failed").contains(Json.text(condition, "type"))

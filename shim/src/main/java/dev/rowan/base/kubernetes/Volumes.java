@@ -44,8 +44,9 @@ final class Volumes {
     }
     if (retained.contains(name)) {
       changes.accept(
-          "It keeps its volume and the data. If the volume is Released, the claim waits until you"
-              + " remove the uid from the volume's claimRef.");
+          "It keeps its volume and the data. If the volume is Released, the claim waits until you run: kubectl patch pv "
+              + Metadata.cut(name)
+              + " --type json -p '[{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}]'");
     } else if (!Json.object(tree, "metadata", "annotations").has(CHOSEN_BY_BINDER)) {
       changes.accept("It waits for the volume that it names, which no longer exists.");
     } else {

@@ -185,6 +185,9 @@ final class KeySearch {
       return "Rowan knows no such namespace: check its name";
     }
     Set<String> namesakes = namesakes();
+    if (searched.stream().anyMatch(keys -> namesakes.contains(keys.name()))) {
+      return "That key is outside of the namespace: leave out --namespace";
+    }
     return namesakes.isEmpty() ? "" : "These have that name: " + String.join(", ", namesakes);
   }
 

@@ -43,6 +43,7 @@ public final class Undelete {
   private int unchanged;
   private int skipped;
   private boolean hasObjects;
+  private boolean hasEncrypted;
 
   /**
    * What to put back.
@@ -92,13 +93,19 @@ public final class Undelete {
       Moment at = undelete.moment(notes);
       KeySearch search = new KeySearch(source, asked.names);
       if (!search.find(asked.prefix, keys -> undelete.putBack(keys, at))) {
+        String names = search.searched();
+        String more =
+            asked.prefix || asked.names.text().endsWith("/")
+                ? ""
+                : ". --prefix takes all keys that begin so";
         throw search.nothing(
             at == null
-                ? "no such deletion of "
-                    + search.searched()
-                    + " is known. --at returns to an earlier value"
-                : "Rowan knows no key " + search.searched() + " at that moment",
-            "nothing is known of " + search.searched());
+                ? "no deletion of " + names + " is known. --at returns to an earlier value" + more
+                : "no key "
+                    + names
+                    + " existed at that moment. --since takes deleted keys instead"
+                    + more,
+            "nothing is known of " + names);
       }
       undelete.sumUp(notes);
     }
@@ -183,6 +190,7 @@ public final class Undelete {
       changed++;
       KubernetesObject object = KubernetesObject.of(old.getValue());
       hasObjects |= object != null && object.encryption() == null;
+      hasEncrypted |= object != null && object.encryption() != null;
       print(exists ? "overwrite" : "create", row, ", " + old.getValue().size() + " bytes");
     }
   }
@@ -239,6 +247,10 @@ public final class Undelete {
     if (hasObjects) {
       notes.accept(
           "kube-apiserver doesn't check objects that are written past it. Prefer rowan deleted --output manifest");
+    }
+    if (hasEncrypted) {
+      notes.accept(
+          "Kubernetes deletes an encrypted object again if its owner has a new uid. To keep both, put the owner back with this command first");
     }
     String counts =
         "%d, skipped: %d, already as they were: %d".formatted(changed, skipped, unchanged);

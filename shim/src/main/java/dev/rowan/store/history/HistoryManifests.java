@@ -308,12 +308,12 @@ public final class HistoryManifests {
     LogRow old = rows.getFirst();
     LogRow live = rows.getLast();
     if (old != null && live != null) {
-      store.decoding().run(() -> addReturned(old, live));
+      store.decoding().run(() -> addReturned(old, live, choice.omission() == null));
       takeMemory(0);
     }
   }
 
-  private void addReturned(LogRow old, LogRow live) {
+  private void addReturned(LogRow old, LogRow live, boolean isWanted) {
     KubernetesObject former = KubernetesObject.of(old.key(), old.value());
     KubernetesObject now = KubernetesObject.of(live.key(), live.value());
     if (former == null || now == null || Manifests.isRoutine(former)) {
@@ -324,6 +324,9 @@ public final class HistoryManifests {
       manifests.addForOwnership(now, RowId.revision(live.id()), former);
     } else {
       manifests.addForOwners(now, former);
+      if (isWanted) {
+        manifests.compare(now, former);
+      }
     }
   }
 

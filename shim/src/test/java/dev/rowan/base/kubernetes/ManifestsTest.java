@@ -184,6 +184,23 @@ class ManifestsTest {
         .contains("a second run adds");
   }
 
+  @ParameterizedTest
+  @CsvSource({"Suspended, 2", "Complete, 1"})
+  void aCronJobDoesNotRecreateAJobThatWasStillRunning(String condition, int kept) {
+    assertThat(
+            Stored.manifests(
+                """
+                {apiVersion: batch/v1, kind: CronJob, metadata: {name: a, uid: cron}}
+                ---
+                apiVersion: batch/v1
+                kind: Job
+                metadata: {name: b, ownerReferences: [{kind: CronJob, name: a, uid: cron, controller: true}]}
+                status: {conditions: [{type: %s, status: "True"}]}
+                """
+                    .formatted(condition)))
+        .hasSize(kept);
+  }
+
   @Test
   void everyObjectHasAnEntry() {
     Manifests manifests = new Manifests(true);

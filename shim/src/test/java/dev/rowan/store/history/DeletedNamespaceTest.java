@@ -156,6 +156,16 @@ class DeletedNamespaceTest {
   }
 
   @Test
+  void anObjectThatExistsAgainIsNamedOnlyIfItDiffers() throws Exception {
+    put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"new\"", "running");
+    put(SECRET, "v1", "Secret", "", "another");
+
+    assertThat(file(request()))
+        .contains("shows both): Secret shop/a")
+        .doesNotContain("Widget shop/a");
+  }
+
+  @Test
   void ownershipReturnsTheFieldsOfKubectlToTheirManagerOnce() throws Exception {
     put(SECRET, "v1", "Secret", managedBy("kubectl"), "");
     assertThat(file(request().setOwnership(true)))

@@ -143,7 +143,7 @@ class HistoryManifestsTest {
   void whatExistsAgainIsLeftOut() throws Exception {
     store.put(KEY, configMap("first"));
     store.delete(KEY);
-    store.put(KEY, configMap("last"));
+    store.put(KEY, configMap("first"));
 
     assertThat(documents(past.manifests(deleted()))).isEmpty();
   }
