@@ -153,6 +153,9 @@ final class UndeleteIT {
             assertThat(cluster.attempt(replace).err())
                 .contains("objects in the manifests: 1 ", "maximum storage usage"));
     cluster.run("rowan undelete pdb -n shop --write");
+    assertThat(cluster.attempt(apply).err())
+        .contains("objects in the manifests: 0")
+        .doesNotContain("other content");
     return first.err();
   }
 

@@ -11,6 +11,9 @@ public final class KeySelection {
   /** Slashes before the name of an object in a namespace: /registry/pods/default/name. */
   private static final int SLASHES_MIN = 4;
 
+  /** The bit in which the two cases of an ASCII letter differ. */
+  private static final int CASE_BIT = 'a' - 'A';
+
   private final byte[] containing;
   private final byte[] namespace;
 
@@ -43,17 +46,28 @@ public final class KeySelection {
 
   /** Whether a key passes. */
   public boolean passes(byte[] key) {
-    for (byte[] prefix : withoutPrefixes) {
-      if (key.length >= prefix.length && isAt(key, 0, prefix)) {
-        return false;
-      }
-    }
-    return contains(key) && (namespace.length == 0 || isInNamespace(key));
+    return (namespace.length == 0 || isInNamespace(key)) && contains(key) && !isLeftOut(key);
   }
 
+  private boolean isLeftOut(byte[] key) {
+    for (byte[] prefix : withoutPrefixes) {
+      if (key.length >= prefix.length && isAt(key, 0, prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A search may pass a million keys, so one comparison rules out most places. */
   private boolean contains(byte[] key) {
-    for (int at = 0; at + containing.length <= key.length; at++) {
-      if (ignoreCase ? isAtInAnyCase(key, at) : isAt(key, at, containing)) {
+    if (containing.length == 0) {
+      return true;
+    }
+    int first = containing[0] | CASE_BIT;
+    int last = key.length - containing.length;
+    for (int at = 0; at <= last; at++) {
+      if ((key[at] | CASE_BIT) == first
+          && (ignoreCase ? isAtInAnyCase(key, at) : isAt(key, at, containing))) {
         return true;
       }
     }
@@ -70,7 +84,7 @@ public final class KeySelection {
   }
 
   private static byte lower(byte letter) {
-    return letter >= 'A' && letter <= 'Z' ? (byte) (letter + ('a' - 'A')) : letter;
+    return letter >= 'A' && letter <= 'Z' ? (byte) (letter | CASE_BIT) : letter;
   }
 
   /** The namespace stands before the last slash, as in /registry/services/specs/default/web. */

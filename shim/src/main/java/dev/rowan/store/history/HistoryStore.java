@@ -45,9 +45,10 @@ public final class HistoryStore {
   private static final int ATTEMPTS_MAX = 10;
 
   /**
-   * Time limit of a search for rows that pass a filter. The client continues with its next request.
+   * Time limit of a search for rows that pass a filter. The client continues with its next request,
+   * which passes the whole index again.
    */
-  private static final Duration SEARCH_MAX = Duration.ofMillis(100);
+  private static final Duration SEARCH_MAX = Duration.ofMillis(250);
 
   /** Most prefixes that a filter leaves out. A search compares each with every key. */
   private static final int PREFIXES_MAX = 16;

@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class KeySelectionTest {
   @Test
@@ -71,5 +73,27 @@ class KeySelectionTest {
         Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8))).toList();
     assertThat(passed).allMatch(key -> key.contains(filter.required().toStringUtf8()));
     return passed.stream();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/a/Web, wEB, true",
+    "/a/web, WEB, true",
+    "/a/[, {, false",
+    "/a/we, web, false",
+    "/noise/web, web, false"
+  })
+  void aSearchMayIgnoreTheCaseOfLettersAndLeaveOutPrefixes(
+      String key, String text, boolean passes) {
+    KeySelection filter =
+        new KeySelection(
+            KeyFilter.newBuilder()
+                .setContaining(ByteString.copyFromUtf8(text))
+                .setIgnoreCase(true)
+                .addWithoutPrefixes(ByteString.copyFromUtf8("/noise/"))
+                .build());
+
+    assertThat(filter.passes(key.getBytes(StandardCharsets.UTF_8))).isEqualTo(passes);
+    assertThat(filter.required()).isEmpty();
   }
 }
