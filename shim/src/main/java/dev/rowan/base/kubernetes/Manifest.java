@@ -21,8 +21,19 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
 
   /** The file has a comment for an object that is left out, unless Kubernetes generates it. */
   static Manifest without(ManifestEntry.Builder object, Omission why) {
+    return without(object, why, "");
+  }
+
+  /**
+   * The comment for an object that can't be decoded also names its version, which may be the cause.
+   */
+  static Manifest undecoded(KubernetesObject object, Omission why) {
+    return without(entry(object), why, object.name().isEmpty() ? "" : object.apiVersion() + " ");
+  }
+
+  private static Manifest without(ManifestEntry.Builder object, Omission why, String version) {
     ManifestEntry entry = object.setFate(why.fate()).setReason(why.reason()).build();
-    String text = "Left out, because " + why.reason() + ": " + title(entry);
+    String text = "Left out, because " + why.reason() + ": " + version + title(entry);
     return new Manifest(why.fate() == Fate.GENERATED ? "" : comment(text), entry);
   }
 

@@ -135,10 +135,10 @@ final class ManifestPrinter {
       }
       return Manifest.of(object, fate, changes, YamlPrinter.print(tree));
     } catch (IOException e) {
-      return Manifest.without(Manifest.entry(object), Omission.UNDECODED);
+      return Manifest.undecoded(object, Omission.UNDECODED);
     } catch (LimitException e) {
       Omission why = Omission.unreadable(String.valueOf(e.getMessage()));
-      return Manifest.without(Manifest.entry(object), why);
+      return Manifest.undecoded(object, why);
     }
   }
 }

@@ -49,7 +49,7 @@ class BudgetTest {
     assertThat(yaml.substring(0, 300)).contains(", because " + reason);
     assertThat(yaml.length()).as("has the bytes").isGreaterThan(value.size());
     assertThat(onServersStack(() -> manifest(object)))
-        .startsWith("# Left out, because " + reason + ": " + object.kind())
+        .startsWith("# Left out, because " + reason + ": " + object.apiVersion())
         .endsWith(object.name() + "\n");
   }
 
