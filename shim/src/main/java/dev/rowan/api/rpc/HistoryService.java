@@ -44,6 +44,12 @@ import org.slf4j.LoggerFactory;
 public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private static final Logger log = LoggerFactory.getLogger(HistoryService.class);
 
+  /**
+   * A read may take this many request timeouts. A person waits for it, and the first one loads
+   * jOOQ, which takes seconds on a busy machine.
+   */
+  private static final int PATIENCE = 4;
+
   private final Identity identity;
   private final Authenticator authenticator;
   private final KeyIndex index;
@@ -59,7 +65,9 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     this.authenticator = authenticator;
     this.index = store.index();
     this.gate = store.gate();
-    this.readers = Readers.of(store, store.threads().history);
+    this.readers =
+        Readers.of(
+            store, store.threads().history, store.config().requestTimeout().multipliedBy(PATIENCE));
     this.history = store.history();
     this.resources = store.resources();
   }

@@ -41,7 +41,12 @@ public final class Readers {
 
   /** Runs reads on threads of a store, which rejects those that are late. */
   public static Readers of(Store store, Executor executor) {
-    Readers readers = new Readers(executor, store.config().requestTimeout());
+    return of(store, executor, store.config().requestTimeout());
+  }
+
+  /** Runs reads that have a timeout of their own. */
+  static Readers of(Store store, Executor executor, Duration timeout) {
+    Readers readers = new Readers(executor, timeout);
     store.deadlines().add(readers::rejectLate);
     return readers;
   }
