@@ -173,6 +173,11 @@ final class ServerFields {
    * because kubelets write it into each pod.
    */
   private void removeAddresses(JsonObject service, JsonObject labels) {
+    if (!managers.mayBeChosen("healthCheckNodePort")
+        && service.remove("healthCheckNodePort") != null) {
+      changes.accept(
+          "It gets a new port for health checks, because nobody had chosen the old one.");
+    }
     boolean fixed =
         managers.mayBeChosen("clusterIP")
             || managers.mayBeChosen("clusterIPs")

@@ -119,6 +119,7 @@ class ServerFieldsTest {
       delimiter = '|',
       value = {
         "v1 Service | spec: {clusterIP: 10.0.0.1} | new cluster IP",
+        "v1 Service | spec: {healthCheckNodePort: 30001} | port for health checks",
         "v1 Pod | spec: {nodeName: a} | scheduled again",
         "v1 Pod | spec: {ephemeralContainers: []} | ephemeral containers",
         "v1 Secret | type: kubernetes.io/service-account-token | new token",
