@@ -19,7 +19,7 @@ class GatewayRoutesTest {
     "lock/ lock unlock",
     "election/ campaign proclaim leader observe resign",
     // Rowan's own.
-    "history/ range changes manifests resources",
+    "history/ range changes manifests resources activity",
   };
 
   /** H-5, and L-10's aliases; RangeStream has no path (KV-20). */
