@@ -75,7 +75,7 @@ func openShare(count int, flags ...string) (*share, error) {
 		}
 	}
 	for n := range count {
-		i := &instance{system: rowanOver, folder: filepath.Join(folder, strconv.Itoa(n)), url: s.url}
+		i := &instance{system: systems()[len(checkouts())+1], folder: filepath.Join(folder, strconv.Itoa(n)), url: s.url}
 		if err := os.Mkdir(i.folder, 0o700); err == nil {
 			_, err = i.startServer()
 		}

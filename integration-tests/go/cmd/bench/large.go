@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,7 +27,7 @@ const (
 )
 
 // largeMeasures are the rows of the table; of all less is better.
-var largeMeasures = []struct{ id, title, unit string }{
+var largeMeasures = []row{
 	{"fill", "write a GiB", "ms"},
 	{"disk", "disk", "MiB"},
 	{"start", "start to ready", "ms"},
@@ -46,32 +45,23 @@ var largeMeasures = []struct{ id, title, unit string }{
 }
 
 func measureLarge() error {
-	names := []string{"etcd", "rowan-sqlite"}
-	if *only != "" {
-		names = strings.Split(*only, ",")
+	selected, err := choose(systems(), "etcd", "rowan-sqlite")
+	if err != nil {
+		return err
 	}
 	results := results{}
-	for _, s := range systems {
-		if slices.Contains(names, s.name) {
-			fmt.Fprintf(os.Stderr, "bench: %s, %d GiB\n", s.name, *large)
-			if err := measureLargeStore(s, results); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
-			}
+	for _, s := range selected {
+		fmt.Fprintf(os.Stderr, "bench: %s, %d GiB\n", s.name, *large)
+		if err := measureLargeStore(s, results); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%d GiB of objects of %d to %d bytes. In brackets the ratio to etcd. Memory is resident; it includes "+
-		"pages of mapped files, which the kernel can take back: etcd maps its whole database.\n\n| |", machine(), *large, objectMin, objectMax)
-	for _, name := range names {
-		fmt.Fprintf(&b, " %s |", name)
-	}
-	b.WriteString("\n|---|" + strings.Repeat("---|", len(names)) + "\n")
+		"pages of mapped files, which the kernel can take back: etcd maps its whole database.\n\n", machine(), *large, objectMin, objectMax)
+	writeHeader(&b, namesOf(selected)...)
 	for _, m := range largeMeasures {
-		fmt.Fprintf(&b, "| %s |", m.title)
-		for _, name := range names {
-			fmt.Fprintf(&b, " %s |", cell(results[m.id][name], results[m.id]["etcd"], m.unit))
-		}
-		b.WriteString("\n")
+		writeRow(&b, m.title, namesOf(selected), func(name string) string { return cell(results[m.id][name], results[m.id]["etcd"], m.unit) })
 	}
 	return report(b.String())
 }

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 )
 
@@ -61,6 +60,11 @@ func run() error {
 	if *minutes < 1 && (*secure && !*newcomers || *limit > 0) {
 		return errors.New("-memory needs -soak, and -tls needs -soak or -newcomers")
 	}
+	if *earlier != "" {
+		if _, err := os.Stat(launcher(*earlier)); err != nil {
+			return fmt.Errorf("-before needs a checkout of Rowan: %w", err)
+		}
+	}
 	size := full
 	if *quick {
 		size = small
@@ -96,11 +100,9 @@ func run() error {
 	if *shared {
 		return measureInstances(size)
 	}
-	var selected []system
-	for _, s := range systems {
-		if *only == "" || slices.Contains(strings.Split(*only, ","), s.name) {
-			selected = append(selected, s)
-		}
+	selected, err := choose(systems())
+	if err != nil {
+		return err
 	}
 	results := results{}
 	for round := range *rounds {

@@ -26,7 +26,11 @@ const crowds = 5
 type waits struct{ last, probeInCrowd, probe []float64 }
 
 func measureNewcomers(size sizes) error {
-	selected := systems[:2]
+	// kine has no /livez.
+	selected, err := choose(slices.DeleteFunc(systems(), func(s system) bool { return s.database || isKine(s) }))
+	if err != nil {
+		return err
+	}
 	all := make([]waits, len(selected))
 	for range *rounds {
 		for n, s := range selected {
@@ -36,7 +40,8 @@ func measureNewcomers(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\nTLS: %t. Median / longest.\n\n| | %s | %s |\n|---|---|---|\n", machine(), *secure, selected[0].name, selected[1].name)
+	fmt.Fprintf(&text, "%s\n\nMedian / longest; in brackets the ratio to %s.\n\n", machine(), selected[0].name)
+	writeHeader(&text, namesOf(selected)...)
 	for _, row := range []struct {
 		title string
 		of    func(waits) []float64

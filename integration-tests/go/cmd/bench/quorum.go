@@ -26,27 +26,12 @@ const (
 	attemptGap = 10 * time.Millisecond
 )
 
-// quorumOf is a cluster's members: what it is called, and the command of one.
-type quorumOf struct {
-	name    string
-	command func(name, data, client, peer, cluster string) []string
-}
-
 // memberFlags are the same for both: an operator of etcd has nothing to learn.
 func memberFlags(name, data, client, peer, cluster string) []string {
 	return []string{"--name=" + name, "--data-dir=" + data, "--log-level=warn",
 		"--listen-client-urls=http://" + client, "--advertise-client-urls=http://" + client,
 		"--listen-peer-urls=http://" + peer, "--initial-advertise-peer-urls=http://" + peer,
 		"--initial-cluster=" + cluster, quota}
-}
-
-var quorums = []quorumOf{
-	{"etcd", func(name, data, client, peer, cluster string) []string {
-		return append([]string{filepath.Join(*bin, "etcd")}, memberFlags(name, data, client, peer, cluster)...)
-	}},
-	{"rowan-quorum", func(name, data, client, peer, cluster string) []string {
-		return append([]string{filepath.Join(*root, "rowan")}, memberFlags(name, data, client, peer, cluster)...)
-	}},
 }
 
 // cluster is three running members, all on this machine.
@@ -57,16 +42,20 @@ type cluster struct {
 
 // measureQuorum prints what three members of Rowan do beside three of etcd, one cluster after the other.
 func measureQuorum(size sizes) error {
+	selected, err := choose(quorums())
+	if err != nil {
+		return err
+	}
 	results := results{}
 	for round := range *rounds {
-		for _, q := range quorums {
-			fmt.Fprintf(os.Stderr, "bench: round %d of %d, three members of %s\n", round+1, *rounds, q.name)
+		for _, q := range selected {
+			fmt.Fprintf(os.Stderr, "bench: round %d of %d, %s\n", round+1, *rounds, q.name)
 			if err := measureCluster(q, size, results); err != nil {
 				return fmt.Errorf("%s: %w", q.name, err)
 			}
 		}
 	}
-	return report(quorumTable(size, results))
+	return report(quorumTable(namesOf(selected), size, results))
 }
 
 func measureCluster(q quorumOf, size sizes, r results) error {
@@ -144,7 +133,8 @@ func openCluster(q quorumOf) (*cluster, error) {
 		if err := os.Mkdir(own, 0o700); err != nil {
 			return nil, err
 		}
-		arguments := q.command(fmt.Sprintf("m%d", n), filepath.Join(own, "data"), client, peers[n], strings.Join(listed, ","))
+		arguments := append([]string{q.program},
+			memberFlags(fmt.Sprintf("m%d", n), filepath.Join(own, "data"), client, peers[n], strings.Join(listed, ","))...)
 		s := system{q.name, false, func(_, _, _ string) []string { return arguments }}
 		c.members = append(c.members, &instance{system: s, folder: own, address: client})
 	}
@@ -155,7 +145,7 @@ func openCluster(q quorumOf) (*cluster, error) {
 		}
 	}
 	for _, member := range c.members {
-		if err := member.awaitServing(member.read); err != nil {
+		if err := member.awaitServing(); err != nil {
 			c.close()
 			return nil, err
 		}
@@ -225,7 +215,7 @@ func (c *cluster) loseLeader() (time.Duration, error) {
 			if err := leader.launch(); err != nil {
 				return 0, err
 			}
-			return took, errors.Join(leader.awaitServing(leader.read), c.awaitHealth(ctx))
+			return took, errors.Join(leader.awaitServing(), c.awaitHealth(ctx))
 		case <-ctx.Done():
 			stop()
 			return 0, fmt.Errorf("no member acknowledged a put: %w", ctx.Err())
@@ -264,14 +254,15 @@ func (c *cluster) awaitHealth(ctx context.Context) error {
 	return err
 }
 
-func quorumTable(size sizes, r results) string {
+func quorumTable(names []string, size sizes, r results) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\nThree members on one machine, their clients with them, which take turns among the members. "+
 		"Values are of 1 KiB; memory is that of the largest member with %d such keys. Without a leader: from a kill -9 of "+
 		"the leader to the first put that another member acknowledges, %d times a round. Median of %d rounds, latencies "+
-		"p50 / p99; in brackets the ratio to etcd. Every commit waits for the disk.\n\n| | etcd | rowan-quorum |\n|---|---|---|\n",
+		"p50 / p99; in brackets the ratio to etcd. Every commit waits for the disk.\n\n",
 		machine(), size.memoryKeys, losses, *rounds)
-	for _, m := range []struct{ id, title, unit string }{
+	writeHeader(&b, names...)
+	for _, m := range []row{
 		{"create-64", "create, 64 clients", "/s"},
 		{"get-64", "linearizable get, 64 clients", "/s"},
 		{"create-1", "create, 1 client", "/s"},
@@ -281,15 +272,13 @@ func quorumTable(size sizes, r results) string {
 		{"ready", "start until all serve, empty", "ms"},
 		{"processor", "processor time of a member then", "ms"},
 	} {
-		fmt.Fprintf(&b, "| %s |", m.title)
-		for _, q := range quorums {
-			text := cell(r[m.id][q.name], r[m.id]["etcd"], m.unit)
+		writeRow(&b, m.title, names, func(name string) string {
+			text := cell(r[m.id][name], r[m.id]["etcd-quorum"], m.unit)
 			if m.id == "leaderless" {
-				text += longest(r[m.id][q.name])
+				text += longest(r[m.id][name])
 			}
-			fmt.Fprintf(&b, " %s |", text)
-		}
-		b.WriteString("\n")
+			return text
+		})
 	}
 	return b.String()
 }

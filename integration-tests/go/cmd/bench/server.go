@@ -20,44 +20,6 @@ const (
 	stopMax  = time.Minute
 )
 
-// quota is enough for all that is measured.
-const quota = "--quota-backend-bytes=34359738368"
-
-// system is one way to serve etcd's API.
-type system struct {
-	name     string
-	database bool // over PostgreSQL
-	command  func(data, address, database string) []string
-}
-
-// rowanOver is Rowan over a database that may have other instances.
-var rowanOver = system{"rowan-postgres", true, func(_, address, database string) []string {
-	return []string{filepath.Join(*root, "rowan"), "--endpoint=" + database, "--listen-client-urls=http://" + address, quota}
-}}
-
-var systems = []system{
-	{"etcd", false, func(data, address, _ string) []string {
-		return []string{filepath.Join(*bin, "etcd"), "--data-dir=" + data, "--log-level=warn",
-			"--listen-client-urls=http://" + address, "--advertise-client-urls=http://" + address,
-			"--listen-peer-urls=http://127.0.0.1:0", quota}
-	}},
-	{"rowan-sqlite", false, func(data, address, _ string) []string {
-		return []string{filepath.Join(*root, "rowan"), "--data-dir=" + data, "--listen-client-urls=http://" + address, quota}
-	}},
-	rowanOver,
-	{"kine-sqlite", false, func(data, address, _ string) []string {
-		// kine's defaults, but for synchronous: with its NORMAL a commit does not wait for the disk, as all others do.
-		file := filepath.Join(data, "state.db") + "?_journal_mode=WAL&_busy_timeout=30000&_synchronous=FULL" +
-			"&_txlock=immediate&_stmt_cache_size=20&cache=shared"
-		return []string{filepath.Join(*bin, "kine"), "--endpoint=sqlite://" + file, "--listen-address=tcp://" + address,
-			"--metrics-bind-address=0"}
-	}},
-	{"kine-postgres", true, func(_, address, database string) []string {
-		return []string{filepath.Join(*bin, "kine"), "--endpoint=" + database, "--listen-address=tcp://" + address,
-			"--metrics-bind-address=0"}
-	}},
-}
-
 // process is a server, and what ends when it is stopped.
 type process struct {
 	command *exec.Cmd
@@ -168,14 +130,7 @@ func (i *instance) startServer() (time.Duration, error) {
 	if err := i.launch(); err != nil {
 		return 0, err
 	}
-	err = i.awaitServing(func() error {
-		connection, err := net.DialTimeout("tcp", i.address, time.Second)
-		if err != nil {
-			return err
-		}
-		connection.Close()
-		return i.read()
-	})
+	err = i.awaitServing()
 	return time.Since(began), err
 }
 
@@ -197,8 +152,17 @@ func (i *instance) launch() (err error) {
 	return err
 }
 
-func (i *instance) awaitServing(ready func() error) error {
-	err := i.server.await(ready)
+// awaitServing waits until the server answers a read.
+func (i *instance) awaitServing() error {
+	err := i.server.await(func() error {
+		// gRPC waits a second or more after a refused connection, which would count as time of the start.
+		connection, err := net.DialTimeout("tcp", i.address, time.Second)
+		if err != nil {
+			return err
+		}
+		connection.Close()
+		return i.read()
+	})
 	if err != nil {
 		text, _ := os.ReadFile(filepath.Join(i.folder, "server.log"))
 		err = fmt.Errorf("%w\n%s", err, text)

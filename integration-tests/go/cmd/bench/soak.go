@@ -30,29 +30,6 @@ var (
 	eventful = flag.Bool("events", false, "with -soak: a snapshot, a compaction, a Defragment and, with -tls, a new certificate meanwhile")
 )
 
-// subject is a system under the load of a soak: one server, or the members of a quorum.
-type subject struct {
-	name string
-	open func() (*cluster, error)
-}
-
-func subjects() []subject {
-	var all []subject
-	for _, s := range systems[:3] { // kine takes less than this load
-		all = append(all, subject{s.name, func() (*cluster, error) {
-			i, _, err := open(s)
-			if err != nil {
-				return nil, err
-			}
-			return &cluster{folder: i.folder, members: []*instance{i}}, nil
-		}})
-	}
-	for _, q := range quorums {
-		all = append(all, subject{strings.TrimSuffix(q.name, "-quorum") + "-quorum", func() (*cluster, error) { return openCluster(q) }})
-	}
-	return all
-}
-
 // answers are what load prints of the latencies of one kind of request, or of events.
 type answers struct {
 	Ops     int               `json:"ops"`
@@ -90,14 +67,10 @@ type history struct {
 }
 
 func soak() error {
-	names := strings.Split(*only, ",")
-	if *only == "" {
-		names = []string{"etcd", "rowan-sqlite", "rowan-postgres"}
-	}
-	for _, name := range names {
-		if !slices.ContainsFunc(subjects(), func(s subject) bool { return s.name == name }) {
-			return fmt.Errorf("-soak doesn't know %q", name)
-		}
+	// kine takes less than this load.
+	selected, err := choose(subjects(slices.DeleteFunc(systems(), isKine)), "etcd", "rowan-sqlite", "rowan-postgres")
+	if err != nil {
+		return err
 	}
 	rows, err := createRows(soakFile(".csv"))
 	if err != nil {
@@ -108,10 +81,10 @@ func soak() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var histories []*history
-	failures := make([]error, len(subjects()))
+	failures := make([]error, len(selected))
 	var running sync.WaitGroup
-	for n, s := range subjects() {
-		if !slices.Contains(names, s.name) || ctx.Err() != nil {
+	for n, s := range selected {
+		if ctx.Err() != nil {
 			continue
 		}
 		h := &history{name: s.name}

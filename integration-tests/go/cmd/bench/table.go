@@ -14,8 +14,11 @@ import (
 	"time"
 )
 
+// row is a measure in a table.
+type row struct{ id, title, unit string }
+
 // measures in the order of the table; those without latencies have a unit of which less is better.
-var measures = []struct{ id, title, unit string }{
+var measures = []row{
 	{"create-64", "create, 64 clients", "/s"},
 	{"update-64", "update, 64 clients", "/s"},
 	{"get-64", "get, 64 clients", "/s"},
@@ -60,24 +63,36 @@ func report(text string) error {
 
 // writeRows writes a column for each system; base is the one that the ratios refer to.
 func writeRows(b *strings.Builder, selected []system, r results, base string) {
-	b.WriteString("| |")
-	for _, s := range selected {
-		fmt.Fprintf(b, " %s |", s.name)
-	}
-	b.WriteString("\n|---|" + strings.Repeat("---|", len(selected)) + "\n")
+	writeHeader(b, namesOf(selected)...)
 	for _, m := range measures {
-		if r[m.id] == nil {
-			continue
+		if r[m.id] != nil {
+			writeRow(b, m.title, namesOf(selected), func(name string) string { return cell(r[m.id][name], r[m.id][base], m.unit) })
 		}
-		fmt.Fprintf(b, "| %s |", m.title)
-		for _, s := range selected {
-			fmt.Fprintf(b, " %s |", cell(r[m.id][s.name], r[m.id][base], m.unit))
-		}
-		b.WriteString("\n")
 	}
 }
 
+// writeHeader begins a table. Its first column has no title.
+func writeHeader(b *strings.Builder, titles ...string) {
+	fmt.Fprintf(b, "| | %s |\n|---|%s\n", strings.Join(titles, " | "), strings.Repeat("---|", len(titles)))
+}
+
+// writeRow writes a title, and a cell for each system.
+func writeRow(b *strings.Builder, title string, names []string, cellOf func(name string) string) {
+	cells := []string{title}
+	for _, name := range names {
+		cells = append(cells, cellOf(name))
+	}
+	writeCells(b, cells...)
+}
+
+func writeCells(b *strings.Builder, cells ...string) {
+	fmt.Fprintf(b, "| %s |\n", strings.Join(cells, " | "))
+}
+
 func cell(own, base []sample, unit string) string {
+	if len(own) == 0 {
+		return nothing
+	}
 	value := median(own, func(s sample) float64 { return s.value })
 	text := fmt.Sprintf("%.0f %s", value, unit)
 	if unit == "/s" {
@@ -109,14 +124,21 @@ func machine() string {
 	if *quick {
 		mode = " **A quick run: the numbers mean nothing.**"
 	}
+	rowan := commitOf(*root)
+	if *earlier != "" {
+		rowan += ", before " + commitOf(*earlier)
+	}
 	kine := ""
-	if *minutes == 0 && !*three && !*keeping && !*console {
+	if *minutes == 0 && !*three && !*keeping && !*console && !*backingUp && !*newcomers {
 		kine = "kine " + module("kine") + ", "
 	}
 	return fmt.Sprintf("Measured %s on %d cores of %s, Linux %s. Rowan %s, etcd %s, %s%s.%s",
-		time.Now().UTC().Format(time.DateOnly), runtime.NumCPU(), cpu(), first("uname", "-r"),
-		first("git", "-C", *root, "rev-parse", "--short", "HEAD"), module("etcd"), kine,
+		time.Now().UTC().Format(time.DateOnly), runtime.NumCPU(), cpu(), first("uname", "-r"), rowan, module("etcd"), kine,
 		first(filepath.Join(*postgres, "postgres"), "--version"), mode)
+}
+
+func commitOf(folder string) string {
+	return first("git", "-C", folder, "rev-parse", "--short", "HEAD")
 }
 
 // first is the first line that a command prints, or "unknown".

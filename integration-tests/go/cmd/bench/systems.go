@@ -1,0 +1,131 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+var earlier = flag.String("before", "", "another checkout of Rowan: adds before-sqlite, before-postgres and before-quorum")
+
+// quota is enough for all that is measured.
+const quota = "--quota-backend-bytes=34359738368"
+
+// system is one way to serve etcd's API.
+type system struct {
+	name     string
+	database bool // over PostgreSQL
+	command  func(data, address, database string) []string
+}
+
+// quorumOf is one way to serve etcd's API with three members, which all take etcd's flags.
+type quorumOf struct{ name, program string }
+
+// subject is one server, or the members of a quorum.
+type subject struct {
+	name string
+	open func() (*cluster, error)
+}
+
+func (s system) String() string   { return s.name }
+func (q quorumOf) String() string { return q.name }
+func (s subject) String() string  { return s.name }
+
+// checkout is a version of Rowan. Its name begins the names of its systems.
+type checkout struct{ name, program string }
+
+func checkouts() []checkout {
+	all := []checkout{{"rowan", launcher(*root)}}
+	if *earlier != "" {
+		all = append(all, checkout{"before", launcher(*earlier)})
+	}
+	return all
+}
+
+// launcher is the script that starts Rowan. Its path has a slash even for the folder ".", so PATH is not searched.
+func launcher(folder string) string { return filepath.Clean(folder) + "/rowan" }
+
+// systems are all single servers, in the order of the tables.
+func systems() []system {
+	all := []system{{"etcd", false, func(data, address, _ string) []string {
+		return []string{filepath.Join(*bin, "etcd"), "--data-dir=" + data, "--log-level=warn",
+			"--listen-client-urls=http://" + address, "--advertise-client-urls=http://" + address,
+			"--listen-peer-urls=http://127.0.0.1:0", quota}
+	}}}
+	for _, c := range checkouts() {
+		all = append(all, system{c.name + "-sqlite", false, func(data, address, _ string) []string {
+			return []string{c.program, "--data-dir=" + data, "--listen-client-urls=http://" + address, quota}
+		}})
+	}
+	for _, c := range checkouts() {
+		all = append(all, system{c.name + "-postgres", true, func(_, address, database string) []string {
+			return []string{c.program, "--endpoint=" + database, "--listen-client-urls=http://" + address, quota}
+		}})
+	}
+	return append(all,
+		system{"kine-sqlite", false, func(data, address, _ string) []string {
+			// kine's defaults, but for synchronous: with its NORMAL a commit does not wait for the disk, as all others do.
+			return kineOver("sqlite://"+filepath.Join(data, "state.db")+"?_journal_mode=WAL&_busy_timeout=30000&_synchronous=FULL"+
+				"&_txlock=immediate&_stmt_cache_size=20&cache=shared", address)
+		}},
+		system{"kine-postgres", true, func(_, address, database string) []string { return kineOver(database, address) }})
+}
+
+func kineOver(database, address string) []string {
+	return []string{filepath.Join(*bin, "kine"), "--endpoint=" + database, "--listen-address=tcp://" + address, "--metrics-bind-address=0"}
+}
+
+func isKine(s system) bool { return strings.HasPrefix(s.name, "kine-") }
+
+func quorums() []quorumOf {
+	all := []quorumOf{{"etcd-quorum", filepath.Join(*bin, "etcd")}}
+	for _, c := range checkouts() {
+		all = append(all, quorumOf{c.name + "-quorum", c.program})
+	}
+	return all
+}
+
+// subjects are the single servers, followed by all quorums.
+func subjects(single []system) []subject {
+	var all []subject
+	for _, s := range single {
+		all = append(all, subject{s.name, func() (*cluster, error) {
+			i, _, err := open(s)
+			if err != nil {
+				return nil, err
+			}
+			return &cluster{folder: i.folder, members: []*instance{i}}, nil
+		}})
+	}
+	for _, q := range quorums() {
+		all = append(all, subject{q.name, func() (*cluster, error) { return openCluster(q) }})
+	}
+	return all
+}
+
+func namesOf[T fmt.Stringer](all []T) []string {
+	var names []string
+	for _, each := range all {
+		names = append(names, each.String())
+	}
+	return names
+}
+
+// choose returns the systems that -only names. Without -only it returns the defaults, or all if there are none.
+func choose[T fmt.Stringer](all []T, defaults ...string) ([]T, error) {
+	known, wanted := namesOf(all), defaults
+	if *only != "" {
+		wanted = strings.Split(*only, ",")
+	}
+	for _, name := range wanted {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("-only: unknown system %q; this mode has %s", name, strings.Join(known, ", "))
+		}
+	}
+	if len(wanted) == 0 {
+		return all, nil
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(each T) bool { return !slices.Contains(wanted, each.String()) }), nil
+}
