@@ -1,9 +1,8 @@
 package main
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -18,12 +17,15 @@ import (
 	"time"
 )
 
-// authority issues the one certificate that all servers show with -tls.
+// keyBits is the size of the RSA keys that kubeadm makes.
+const keyBits = 2048
+
+// authority issues three certificates, each in a folder of its name: server, peer and client.
 type authority struct {
 	folder string
 	own    *x509.Certificate
-	key    *ecdsa.PrivateKey
-	trust  *tls.Config // of clients
+	key    *rsa.PrivateKey
+	trust  *tls.Config // of clients, with their certificate
 	serial int64
 }
 
@@ -36,7 +38,7 @@ func newAuthority() (*authority, error) {
 		return nil, err
 	}
 	a := &authority{folder: folder}
-	if a.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+	if a.key, err = rsa.GenerateKey(rand.Reader, keyBits); err != nil {
 		return nil, err
 	}
 	a.own = &x509.Certificate{Subject: pkix.Name{CommonName: "bench"}, IsCA: true, BasicConstraintsValid: true,
@@ -48,32 +50,36 @@ func newAuthority() (*authority, error) {
 	if a.own, err = x509.ParseCertificate(encoded); err != nil {
 		return nil, err
 	}
-	pool := x509.NewCertPool()
-	pool.AddCert(a.own)
-	a.trust = &tls.Config{RootCAs: pool}
-	if err := os.WriteFile(a.file("ca.pem"), block("CERTIFICATE", encoded), 0o600); err != nil {
+	err = errors.Join(os.WriteFile(a.file("ca.pem"), block("CERTIFICATE", encoded), 0o600), a.issue("client"), a.issue("peer"), a.renew())
+	if err != nil {
 		return nil, err
 	}
-	return a, a.renew()
+	client, err := tls.LoadX509KeyPair(a.file("client/cert.pem"), a.file("client/key.pem"))
+	a.trust = &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{client}}
+	a.trust.RootCAs.AddCert(a.own)
+	return a, err
 }
 
 func (a *authority) file(name string) string { return filepath.Join(a.folder, name) }
 
-func (a *authority) sign(template *x509.Certificate, key *ecdsa.PrivateKey) ([]byte, error) {
+func (a *authority) sign(template *x509.Certificate, key *rsa.PrivateKey) ([]byte, error) {
 	a.serial++
 	template.SerialNumber = big.NewInt(a.serial)
 	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(30*24*time.Hour)
 	return x509.CreateCertificate(rand.Reader, template, a.own, &key.PublicKey, a.key)
 }
 
-// renew replaces the servers' certificate and key at once, as a volume of Kubernetes does: by a link to their folder.
-func (a *authority) renew() error {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+// renew replaces the servers' certificate.
+func (a *authority) renew() error { return a.issue("server") }
+
+// issue writes a certificate and its key at once, as a volume of Kubernetes does: by a link to their folder.
+func (a *authority) issue(name string) error {
+	key, err := rsa.GenerateKey(rand.Reader, keyBits)
 	if err != nil {
 		return err
 	}
-	certificate, err := a.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "server"},
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature,
+	certificate, err := a.sign(&x509.Certificate{Subject: pkix.Name{CommonName: name},
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment,
 		// etcd's gateway is a client of its own server, with the same certificate.
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}, key)
 	if err != nil {
@@ -83,24 +89,48 @@ func (a *authority) renew() error {
 	if err != nil {
 		return err
 	}
-	folder := a.file(strconv.FormatInt(a.serial, 10))
+	serial := strconv.FormatInt(a.serial, 10)
+	folder := a.file(serial)
 	return errors.Join(os.Mkdir(folder, 0o700),
 		os.WriteFile(filepath.Join(folder, "cert.pem"), block("CERTIFICATE", certificate), 0o600),
 		os.WriteFile(filepath.Join(folder, "key.pem"), block("PRIVATE KEY", encoded), 0o600),
-		os.Symlink(folder, a.file("next")), os.Rename(a.file("next"), a.file("server")))
+		os.Symlink(serial, a.file("next")), os.Rename(a.file("next"), a.file(name)))
 }
 
 func block(kind string, content []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: content})
 }
 
-// serve is a server's command with TLS for its clients.
-func (a *authority) serve(command []string, address string) []string {
+// serve is a server's command with mutual TLS for its clients.
+func (a *authority) serve(s system, command []string, address string) []string {
+	certificate, key := a.file("server/cert.pem"), a.file("server/key.pem")
+	command = append(withHTTPS(command, address), "--trusted-ca-file="+a.file("ca.pem"))
+	if isKine(s) {
+		return append(command, "--server-cert-file="+certificate, "--server-key-file="+key)
+	}
+	return append(command, "--cert-file="+certificate, "--key-file="+key, "--client-cert-auth")
+}
+
+// join is a member's command with mutual TLS for its peers.
+func (a *authority) join(command, peers []string) []string {
+	for _, peer := range peers {
+		command = withHTTPS(command, peer)
+	}
+	return append(command, "--peer-cert-file="+a.file("peer/cert.pem"), "--peer-key-file="+a.file("peer/key.pem"),
+		"--peer-trusted-ca-file="+a.file("ca.pem"), "--peer-client-cert-auth")
+}
+
+func withHTTPS(command []string, address string) []string {
 	var secured []string
 	for _, argument := range command {
 		secured = append(secured, strings.ReplaceAll(argument, "http://"+address, "https://"+address))
 	}
-	return append(secured, "--cert-file="+a.file("server/cert.pem"), "--key-file="+a.file("server/key.pem"))
+	return secured
+}
+
+// clientFlags are the same for load and etcdctl.
+func (a *authority) clientFlags() []string {
+	return []string{"--cacert=" + a.file("ca.pem"), "--cert=" + a.file("client/cert.pem"), "--key=" + a.file("client/key.pem")}
 }
 
 // shownAt is whether new connections to a server get the newest certificate.

@@ -24,7 +24,7 @@ var (
 	shared   = flag.Bool("instances", false, "measure several instances of Rowan over one database instead")
 	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
 	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
-	secure   = flag.Bool("tls", false, "with -soak or -newcomers: serve with TLS")
+	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
 	out      = flag.String("out", "", "write the table to this file too")
 	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
 )
@@ -57,8 +57,11 @@ func main() {
 }
 
 func run() error {
-	if *minutes < 1 && (*secure && !*newcomers || *limit > 0) {
-		return errors.New("-memory needs -soak, and -tls needs -soak or -newcomers")
+	if *limit > 0 && *minutes < 1 {
+		return errors.New("-memory needs -soak")
+	}
+	if *secure && *console {
+		return errors.New("-console doesn't support -tls")
 	}
 	if *earlier != "" {
 		if _, err := os.Stat(launcher(*earlier)); err != nil {

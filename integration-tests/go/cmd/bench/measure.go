@@ -176,7 +176,7 @@ func (i *instance) loadFor(seconds int, workloads, prefix string, clients, n, ke
 func (i *instance) loadCommand(arguments ...string) *exec.Cmd {
 	arguments = append(arguments, "-endpoint", i.address)
 	if issuer != nil {
-		arguments = append(arguments, "-cacert", issuer.file("ca.pem"))
+		arguments = append(arguments, issuer.clientFlags()...)
 	}
 	command := exec.Command(filepath.Join(*bin, "load"), arguments...)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

@@ -135,6 +135,9 @@ func openCluster(q quorumOf) (*cluster, error) {
 		}
 		arguments := append([]string{q.program},
 			memberFlags(fmt.Sprintf("m%d", n), filepath.Join(own, "data"), client, peers[n], strings.Join(listed, ","))...)
+		if issuer != nil {
+			arguments = issuer.join(arguments, peers)
+		}
 		s := system{q.name, false, func(_, _, _ string) []string { return arguments }}
 		c.members = append(c.members, &instance{system: s, folder: own, address: client})
 	}

@@ -138,7 +138,7 @@ func (i *instance) startServer() (time.Duration, error) {
 func (i *instance) launch() (err error) {
 	command := i.system.command(i.data(), i.address, i.url)
 	if issuer != nil {
-		command = issuer.serve(command, i.address)
+		command = issuer.serve(i.system, command, i.address)
 	}
 	if *limit > 0 {
 		if i.group == nil {

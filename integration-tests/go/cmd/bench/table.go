@@ -121,8 +121,11 @@ func median(samples []sample, of func(sample) float64) float64 {
 // machine tells when, where and with which versions the numbers were measured.
 func machine() string {
 	mode := ""
+	if *secure {
+		mode = " Mutual TLS with RSA 2048."
+	}
 	if *quick {
-		mode = " **A quick run: the numbers mean nothing.**"
+		mode += " **A quick run: the numbers mean nothing.**"
 	}
 	rowan := commitOf(*root)
 	if *earlier != "" {

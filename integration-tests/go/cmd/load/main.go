@@ -27,6 +27,8 @@ import (
 var (
 	endpoint  = flag.String("endpoint", "127.0.0.1:2379", "endpoints of the store, comma separated")
 	cacert    = flag.String("cacert", "", "certificates of the authorities that issue the store's, PEM; without it there is no TLS")
+	cert      = flag.String("cert", "", "with -cacert: the client's certificate, PEM")
+	certKey   = flag.String("key", "", "key of -cert, PEM")
 	workloads = flag.String("workloads", "create,update,get,list,watch,delete",
 		"comma separated, in order: fill, create, update, put, get, list, count, delete, watch, soak")
 	clients   = flag.Int("clients", 50, "concurrent requesters")
@@ -102,16 +104,30 @@ func runAll(names []string) (ok bool, err error) {
 }
 
 func dial() (*clientv3.Client, error) {
-	config := clientv3.Config{Endpoints: strings.Split(*endpoint, ","), Logger: zap.NewNop()}
-	if *cacert != "" {
-		text, err := os.ReadFile(*cacert)
-		if err != nil {
-			return nil, err
-		}
-		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
-		config.TLS.RootCAs.AppendCertsFromPEM(text)
+	secure, err := tlsConfig()
+	if err != nil {
+		return nil, err
 	}
-	return clientv3.New(config)
+	return clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoint, ","), TLS: secure, Logger: zap.NewNop()})
+}
+
+// tlsConfig is nil without -cacert.
+func tlsConfig() (*tls.Config, error) {
+	if *cacert == "" {
+		return nil, nil
+	}
+	text, err := os.ReadFile(*cacert)
+	if err != nil {
+		return nil, err
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(text)
+	if *cert == "" {
+		return config, nil
+	}
+	own, err := tls.LoadX509KeyPair(*cert, *certKey)
+	config.Certificates = []tls.Certificate{own}
+	return config, err
 }
 
 func requestContext() (context.Context, context.CancelFunc) {
