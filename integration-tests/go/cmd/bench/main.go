@@ -25,6 +25,7 @@ var (
 	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
 	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
 	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
+	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: seconds that are measured; default 30 and 60")
 	out      = flag.String("out", "", "write the table to this file too")
 	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
 )
@@ -36,6 +37,14 @@ var (
 	full  = sizes{warm: 80_000, ops: 50_000, lone: 2_000, memoryKeys: 20_000, keys: 100_000, reads: 3_000, watched: 2_000, million: 1_000_000}
 	small = sizes{warm: 500, ops: 500, lone: 100, memoryKeys: 1_000, keys: 2_000, reads: 100, watched: 50, million: 5_000}
 )
+
+// unlessQuick is the usual value, or the short one with -quick.
+func unlessQuick[T any](usual, short T) T {
+	if *quick {
+		return short
+	}
+	return usual
+}
 
 func main() {
 	flag.Parse()
@@ -60,6 +69,9 @@ func run() error {
 	if *limit > 0 && *minutes < 1 {
 		return errors.New("-memory needs -soak")
 	}
+	if *seconds < 0 || *seconds > 0 && *nodeCounts == "" {
+		return errors.New("-seconds must be positive, and needs -cluster or -idle")
+	}
 	if *secure && *console {
 		return errors.New("-console doesn't support -tls")
 	}
@@ -68,10 +80,7 @@ func run() error {
 			return fmt.Errorf("-before needs a checkout of Rowan: %w", err)
 		}
 	}
-	size := full
-	if *quick {
-		size = small
-	}
+	size := unlessQuick(full, small)
 	if *secure {
 		var err error
 		if issuer, err = newAuthority(); err != nil {
@@ -81,6 +90,9 @@ func run() error {
 	}
 	if *minutes > 0 {
 		return soak()
+	}
+	if *nodeCounts != "" {
+		return measureNodes()
 	}
 	if *large > 0 {
 		return measureLarge()

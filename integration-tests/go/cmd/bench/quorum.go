@@ -172,6 +172,14 @@ func (c *cluster) close() {
 	os.RemoveAll(c.folder)
 }
 
+// discard is close without waiting for the servers. An overloaded one may take a minute to stop.
+func (c *cluster) discard() {
+	for _, member := range c.members {
+		_ = member.server.command.Process.Kill()
+	}
+	c.close()
+}
+
 // loseLeader kills the member that leads, with SIGKILL, and is how long it took from then until a put was acknowledged
 // by one of the others. Puts are begun all the time: one that was under way to the dead leader may be lost. Then the
 // killed member is started again.

@@ -3,6 +3,9 @@
 //
 //	load -endpoint 127.0.0.1:2379 -workloads create,update,get,list,watch,delete -clients 50 -n 20000
 //	load -endpoint 127.0.0.1:2379 -workloads fill,list,count -keys 100000 -n 2000
+//	load -endpoint 127.0.0.1:2379 -workloads cluster -nodes 30000 -seconds 30
+//
+// cluster needs an empty store and has its own keys. It reports failed operations in its last line and exits 0.
 //
 // The keys below -prefix are always prefix+00000000 up to some last number without a hole: fill and create add behind
 // the last, delete takes from the end, the others use those that exist. So any sequence of workloads and of runs is
@@ -30,7 +33,7 @@ var (
 	cert      = flag.String("cert", "", "with -cacert: the client's certificate, PEM")
 	certKey   = flag.String("key", "", "key of -cert, PEM")
 	workloads = flag.String("workloads", "create,update,get,list,watch,delete",
-		"comma separated, in order: fill, create, update, put, get, list, count, delete, watch, soak")
+		"comma separated, in order: fill, create, update, put, get, list, count, delete, watch, soak; or cluster alone")
 	clients   = flag.Int("clients", 50, "concurrent requesters")
 	conns     = flag.Int("conns", 8, "gRPC connections that the requesters and watchers share")
 	n         = flag.Int("n", 20000, "operations of a workload at most; puts of the watch workload")
@@ -41,9 +44,9 @@ var (
 	page      = flag.Int("page", 500, "limit of a list")
 	watchers  = flag.Int("watchers", 100, "streams of the watch workload; watchers of soak")
 	rate      = flag.Int("rate", 2000, "updates a second of soak")
-	every     = flag.Duration("every", 10*time.Second, "time between two lines of soak")
+	every     = flag.Duration("every", 10*time.Second, "time between two lines of soak or cluster")
 	// As kube-apiserver's --etcd-compaction-interval.
-	compactEvery = flag.Duration("compact", 5*time.Minute, "soak compacts so often, to the revision of the time before; 0 never")
+	compactEvery = flag.Duration("compact", 5*time.Minute, "soak and cluster compact so often, to the revision of the time before; 0 never")
 	label        = flag.String("label", "", "copied into every line")
 )
 
@@ -55,12 +58,12 @@ func main() {
 	flag.Parse()
 	names := strings.Split(*workloads, ",")
 	for _, name := range names {
-		if !slices.Contains(known, name) {
+		if !slices.Contains(known, name) && *workloads != "cluster" {
 			usage("unknown workload %q", name)
 		}
 	}
-	if min(*clients, *conns, *n, *seconds, *page, *watchers, *rate) < 1 || *every <= 0 || *keys < 0 || *valueSize < 8 || flag.NArg() > 0 {
-		usage("clients, conns, n, seconds, page, watchers, rate and every are at least 1, value at least 8; no further arguments")
+	if min(*clients, *conns, *n, *seconds, *page, *watchers, *rate, *nodes) < 1 || *every <= 0 || *keys < 0 || *valueSize < 8 || flag.NArg() > 0 {
+		usage("clients, conns, n, seconds, page, watchers, rate, nodes and every are at least 1, value at least 8; no further arguments")
 	}
 	if slices.Contains(names, "fill") && *keys == 0 {
 		usage("fill needs -keys")
@@ -80,6 +83,9 @@ func usage(format string, args ...any) {
 }
 
 func runAll(names []string) (ok bool, err error) {
+	if *workloads == "cluster" {
+		return true, runCluster()
+	}
 	cs := make([]*clientv3.Client, *conns)
 	for i := range cs {
 		if cs[i], err = dial(); err != nil {
@@ -97,7 +103,7 @@ func runAll(names []string) (ok bool, err error) {
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", name, err)
 		}
-		r.print()
+		printJSON(r)
 		ok = ok && r.Errors == 0
 	}
 	return ok, nil

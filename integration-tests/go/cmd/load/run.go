@@ -31,12 +31,12 @@ type result struct {
 	FirstError    string  `json:"firstError,omitempty"`
 }
 
-func (r result) print() {
-	line, err := json.Marshal(r)
+func printJSON(line any) {
+	text, err := json.Marshal(line)
 	if err != nil {
-		panic(err) // a flat struct of numbers and strings
+		panic(err) // numbers and strings
 	}
-	fmt.Println(string(line))
+	fmt.Println(string(text))
 }
 
 // samples collects what one goroutine measures; merged when all have ended.

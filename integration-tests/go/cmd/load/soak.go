@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -218,9 +217,5 @@ func (k *soak) print(line interval) {
 	if k.failures.firstError != nil {
 		line.FirstError = k.failures.firstError.Error()
 	}
-	text, err := json.Marshal(line)
-	if err != nil {
-		panic(err) // numbers and strings
-	}
-	fmt.Println(string(text))
+	printJSON(line)
 }

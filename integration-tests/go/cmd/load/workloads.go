@@ -164,15 +164,9 @@ func (s *space) count(w *worker) error {
 func (s *space) delete(limit time.Duration) result {
 	last := s.total - 1
 	r, started := s.run("delete", *clients, min(*n, s.total), limit, func(w *worker, i int) error {
-		k := key(last - i)
 		ctx, cancel := requestContext()
 		defer cancel()
-		r, err := kv(w.client).Txn(ctx, &pb.TxnRequest{
-			Compare: unchanged(k, s.revisions[last-i]),
-			Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestDeleteRange{
-				RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(k)}}}},
-			Failure: get(k),
-		})
+		r, err := kv(w.client).Txn(ctx, deleteTxn(key(last-i), s.revisions[last-i]))
 		if err == nil && !r.Succeeded {
 			err = errors.New("delete refused: the key was changed by someone else")
 		}
@@ -227,15 +221,7 @@ func (s *space) readPage(first int) error {
 func putIfUnchanged(c *clientv3.Client, k, value string, revision int64) (int64, error) {
 	ctx, cancel := requestContext()
 	defer cancel()
-	txn := &pb.TxnRequest{
-		Compare: unchanged(k, revision),
-		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{
-			RequestPut: &pb.PutRequest{Key: []byte(k), Value: []byte(value)}}}},
-	}
-	if revision != 0 {
-		txn.Failure = get(k)
-	}
-	r, err := kv(c).Txn(ctx, txn)
+	r, err := kv(c).Txn(ctx, putTxn(k, []byte(value), revision))
 	if err != nil {
 		return 0, err
 	}
@@ -243,6 +229,25 @@ func putIfUnchanged(c *clientv3.Client, k, value string, revision int64) (int64,
 		return 0, fmt.Errorf("put refused: the key no longer has revision %d", revision)
 	}
 	return r.Header.Revision, nil
+}
+
+func putTxn(k string, value []byte, revision int64) *pb.TxnRequest {
+	txn := &pb.TxnRequest{
+		Compare: unchanged(k, revision),
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(k), Value: value}}}},
+	}
+	if revision != 0 {
+		txn.Failure = get(k)
+	}
+	return txn
+}
+
+func deleteTxn(k string, revision int64) *pb.TxnRequest {
+	return &pb.TxnRequest{
+		Compare: unchanged(k, revision),
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(k)}}}},
+		Failure: get(k),
+	}
 }
 
 // kv is the plain generated client: the less of the machine the load takes, the more a table says about the servers.

@@ -1,0 +1,181 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var nodeCounts = flag.String("cluster", "", "measure the load of clusters with these comma separated numbers of nodes instead")
+
+const (
+	// clusterSeconds is the default of -seconds, and clusterInterval the time that a row of a long run covers.
+	clusterSeconds  = 30
+	clusterInterval = 5 * time.Minute
+
+	// memoryGap is the time between two readings of anonymous memory. Linux keeps no peak of it.
+	memoryGap = 100 * time.Millisecond
+)
+
+// period is a line of load's cluster workload, and what the servers took meanwhile.
+type period struct {
+	Workload   string  `json:"workload"`
+	Seconds    float64 `json:"seconds"`
+	Latencies  answers `json:"latencies"`
+	Writes     int     `json:"writes"`
+	BehindMs   float64 `json:"behindMs"`
+	Failed     int     `json:"failed"`
+	Skipped    int     `json:"skipped"`
+	Held       bool    `json:"held"`
+	FirstError string  `json:"firstError"`
+
+	peak, anonymous, disk float64 // MiB of all members; peak is that of anonymous memory
+	processor             time.Duration
+}
+
+// trial is one size of a cluster on a fresh server.
+type trial struct {
+	name      string
+	nodes     int
+	intervals []period
+	total     period
+}
+
+// measureNodes finds the largest cluster that each system holds. An error of one system doesn't stop the others.
+func measureNodes() error {
+	counts, err := parseCounts(*nodeCounts)
+	if err != nil {
+		return err
+	}
+	selected, err := choose(subjects(systems()), namesOf(systems())...)
+	if err != nil {
+		return err
+	}
+	var trials []trial
+	var failures []error
+	for _, s := range selected {
+		for _, nodes := range counts {
+			fmt.Fprintf(os.Stderr, "bench: %s, %d nodes\n", s.name, nodes)
+			t := trial{name: s.name, nodes: nodes}
+			if err := t.measure(s); err != nil {
+				failures = append(failures, fmt.Errorf("%s, %d nodes: %w", s.name, nodes, err))
+				t.total = period{FirstError: "the measurement failed"}
+			}
+			trials = append(trials, t)
+			if !t.total.Held {
+				break
+			}
+		}
+	}
+	return errors.Join(append(failures, report(nodesTable(trials)))...)
+}
+
+// parseCounts returns the numbers in ascending order.
+func parseCounts(text string) ([]int, error) {
+	var counts []int
+	for field := range strings.SplitSeq(text, ",") {
+		count, err := strconv.Atoi(field)
+		if err != nil || count < 1 {
+			return nil, fmt.Errorf("-cluster: %q is not a number of nodes", field)
+		}
+		counts = append(counts, count)
+	}
+	slices.Sort(counts)
+	return slices.Compact(counts), nil
+}
+
+func countedSeconds() int { return cmp.Or(*seconds, unlessQuick(clusterSeconds, 3)) }
+
+func (t *trial) measure(s subject) error {
+	c, err := s.open()
+	if err != nil {
+		return err
+	}
+	defer c.discard()
+	times := unlessQuick([]string{"-every=" + clusterInterval.String()}, []string{"-every=2s", "-warm=1s", "-compact=1s", "-pod-life=1s"})
+	command := c.all().loadCommand(append(times, "-workloads=cluster", "-nodes", strconv.Itoa(t.nodes), "-seconds", strconv.Itoa(countedSeconds()))...)
+	command.Stderr = os.Stderr
+	output, err := command.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := command.Start(); err != nil {
+		return err
+	}
+	defer func() { _, _ = command.Process.Kill(), command.Wait() }()
+	return t.follow(output, c)
+}
+
+// follow reads load's lines up to the total, and the servers' memory meanwhile.
+func (t *trial) follow(output io.Reader, c *cluster) error {
+	lines := readPeriods(output)
+	var peak, peakOfAll float64
+	var warm time.Duration
+	for ticks := time.Tick(memoryGap); ; {
+		var p period
+		open := true
+		select {
+		case <-ticks:
+		case p, open = <-lines:
+		}
+		if !open {
+			return errors.New("load ended without a result")
+		}
+		if err := p.read(c); err != nil {
+			return err
+		}
+		peak, peakOfAll = max(peak, p.anonymous), max(peakOfAll, p.anonymous)
+		switch p.Workload {
+		case "cluster-warm":
+			warm = p.processor
+		case "cluster-interval":
+			p.peak, peak = peak, 0
+			t.intervals = append(t.intervals, p)
+			fmt.Fprintf(os.Stderr, "bench:   %.0f s: %s, %.0f MiB anonymous, %.0f MiB on disk\n", p.Seconds, latencies(p.Latencies), p.peak, p.disk)
+		case "cluster-total":
+			p.peak, p.processor = peakOfAll, p.processor-warm
+			t.total = p
+			return nil
+		}
+	}
+}
+
+func readPeriods(output io.Reader) <-chan period {
+	lines := make(chan period)
+	go func() {
+		defer close(lines)
+		for decoder := json.NewDecoder(output); ; {
+			var p period
+			if decoder.Decode(&p) != nil {
+				return
+			}
+			lines <- p
+		}
+	}()
+	return lines
+}
+
+// read adds the members' memory, and for a line of load also their processor time and disk.
+func (p *period) read(c *cluster) error {
+	for _, member := range c.members {
+		anonymous, err := member.status("RssAnon:")
+		p.anonymous += anonymous
+		if err == nil && p.Workload != "" {
+			processor, failed := member.processor()
+			disk, unread := member.disk()
+			p.processor, p.disk, err = p.processor+processor, p.disk+disk, errors.Join(failed, unread)
+		}
+		if err != nil {
+			return cmp.Or(member.end(), err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// nodesTable has a row for each trial.
+func nodesTable(trials []trial) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n\nA cluster's load for %d s after the warm-up. Latencies p50 / p99 / longest, from when a write was due. "+
+		"A size holds if p99 is below 100 ms, the watchers end less than a second behind, and no write fails or is skipped. "+
+		"In brackets the ratio to etcd at the same size. A database's processor time and memory are not counted.\n\n",
+		machine(), countedSeconds())
+	writeHeader(&b, "nodes", "holds", "writes", "latencies", "watchers behind", "CPU for a write", "peak anonymous memory", "at the end")
+	for _, t := range trials {
+		var etcd period
+		for _, other := range trials {
+			if other.name == "etcd" && other.nodes == t.nodes {
+				etcd = other.total
+			}
+		}
+		p := t.total
+		rate, behind := nothing, nothing
+		if p.Writes > 0 {
+			rate, behind = fmt.Sprintf("%.0f/s", float64(p.Writes)/p.Seconds), fmt.Sprintf("%.0f ms", p.BehindMs)
+		}
+		writeCells(&b, t.name, strconv.Itoa(t.nodes), p.verdict(), rate, latencies(p.Latencies), behind,
+			cell(known(p.microsPerWrite()), known(etcd.microsPerWrite()), "µs"),
+			cell(known(p.peak), known(etcd.peak), "MiB"), cell(known(p.anonymous), known(etcd.anonymous), "MiB"))
+	}
+	for _, t := range trials {
+		if t.total.FirstError != "" {
+			fmt.Fprintf(&b, "\nFirst error of %s with %d nodes: %s\n", t.name, t.nodes, t.total.FirstError)
+		}
+	}
+	return b.String() + intervalTable(trials)
+}
+
+// intervalTable has a row for each interval of the long trials, or is empty.
+func intervalTable(trials []trial) string {
+	var b strings.Builder
+	for _, t := range trials {
+		if len(t.intervals) < 2 {
+			continue
+		}
+		if b.Len() == 0 {
+			b.WriteString("\n")
+			writeHeader(&b, "nodes", "until minute", "latencies", "peak anonymous memory", "disk")
+		}
+		for _, p := range t.intervals {
+			writeCells(&b, t.name, strconv.Itoa(t.nodes), fmt.Sprintf("%.0f", p.Seconds/60), latencies(p.Latencies),
+				fmt.Sprintf("%.0f MiB", p.peak), fmt.Sprintf("%.0f MiB", p.disk))
+		}
+	}
+	return b.String()
+}
+
+func (p period) verdict() string {
+	switch {
+	case p.Held:
+		return "yes"
+	case p.Failed+p.Skipped > 0:
+		return fmt.Sprintf("no: %d failed, %d skipped", p.Failed, p.Skipped)
+	default:
+		return "no"
+	}
+}
+
+func (p period) microsPerWrite() float64 {
+	if p.Writes == 0 {
+		return 0
+	}
+	return float64(p.processor.Microseconds()) / float64(p.Writes)
+}
+
+// known is a figure as a sample. Zero means that the figure wasn't measured.
+func known(value float64) []sample {
+	if value == 0 {
+		return nil
+	}
+	return []sample{{value: value}}
+}

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// A server holds a cluster if it stays below these limits and loses no write.
+const (
+	heldP99    = 100 * time.Millisecond
+	heldBehind = time.Second
+)
+
+// tally counts and prints the writes and events of a cluster. Any goroutine may count, and one prints.
+type tally struct {
+	counted time.Time // end of the warm-up
+
+	writes, events  atomic.Int64
+	failed, skipped atomic.Int64 // a renewal is skipped if the node's last one has no answer yet
+	firstError      atomic.Pointer[error]
+	recent, total   spread
+
+	lines      int   // printed so far
+	warmWrites int64 // answered during the warm-up
+}
+
+// clusterLine is printed at the end of the warm-up (cluster-warm), for each -every (cluster-interval), and for the whole
+// counted time (cluster-total). Only the total has the fields after Latencies.
+type clusterLine struct {
+	Workload   string  `json:"workload"`
+	Seconds    float64 `json:"seconds"` // since the warm-up
+	Latencies  figures `json:"latencies"`
+	Writes     int64   `json:"writes,omitempty"` // answered since the warm-up
+	BehindMs   float64 `json:"behindMs,omitempty"`
+	Failed     int64   `json:"failed,omitempty"`
+	Skipped    int64   `json:"skipped,omitempty"`
+	Held       bool    `json:"held,omitempty"`
+	FirstError string  `json:"firstError,omitempty"`
+}
+
+// count also takes the latency of a failed write. Otherwise a server's latest answers would be missing from its p99.
+func (t *tally) count(due time.Time, err error) {
+	if err != nil {
+		t.fail(err)
+	} else {
+		t.writes.Add(1)
+	}
+	if !due.Before(t.counted) {
+		t.recent.add(time.Since(due))
+	}
+}
+
+func (t *tally) fail(err error) {
+	t.failed.Add(1)
+	t.firstError.CompareAndSwap(nil, &err)
+}
+
+func (t *tally) lost() int64 { return t.failed.Load() + t.skipped.Load() }
+
+// awaitEvents returns how long the watchers take to receive the remaining events.
+func (t *tally) awaitEvents() time.Duration {
+	began := time.Now()
+	for t.events.Load() < t.writes.Load()*apiservers && time.Since(began) < drainMax {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return time.Since(began)
+}
+
+func (t *tally) printIfDue(now time.Time) {
+	if now.Before(t.counted.Add(time.Duration(t.lines) * *every)) {
+		return
+	}
+	if t.lines++; t.lines > 1 {
+		t.printInterval(now)
+		return
+	}
+	t.warmWrites = t.writes.Load()
+	printJSON(clusterLine{Workload: "cluster-warm"})
+}
+
+func (t *tally) printInterval(now time.Time) {
+	latencies := t.recent.take(&t.total)
+	latencies.Longest = nil
+	printJSON(clusterLine{Workload: "cluster-interval", Seconds: now.Sub(t.counted).Seconds(), Latencies: latencies})
+}
+
+// printTotal prints the last interval and the verdict. answered is the time of the last answer, or zero if the load never began.
+func (t *tally) printTotal(answered time.Time, behind time.Duration) {
+	if !answered.IsZero() {
+		t.printInterval(answered)
+	}
+	line := clusterLine{Workload: "cluster-total", Seconds: answered.Sub(t.counted).Seconds(), Latencies: t.total.figures(),
+		Writes: t.writes.Load() - t.warmWrites, BehindMs: millis(behind), Failed: t.failed.Load(), Skipped: t.skipped.Load()}
+	line.Held = line.holds()
+	if err := t.firstError.Load(); err != nil {
+		line.FirstError = (*err).Error()
+	}
+	printJSON(line)
+}
+
+func (l clusterLine) holds() bool {
+	return l.Latencies.P99Ms < millis(heldP99) && l.BehindMs < millis(heldBehind) && l.Failed+l.Skipped == 0
+}
