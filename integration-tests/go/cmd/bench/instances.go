@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,35 +33,84 @@ const (
 type share struct {
 	instance
 	servers []*instance
+	relay   net.Listener // with -delay; dbAddress and url then lead to it
 }
 
 // measureInstances prints what several instances over one database do: how fast together against one alone, how evenly,
-// how soon one's events are at another, and what an idle one costs the database.
+// how soon one's events are at another, and what an idle one costs the database. An error of one system doesn't stop the others.
 func measureInstances(size sizes) error {
-	rate, err := createRates(size, 1)
+	var defaults []string
+	if *url != "" {
+		defaults = []string{"rowan-postgres"} // the systems would share the database
+	}
+	selected, err := choose(slices.DeleteFunc(systems(), func(s system) bool { return !s.database }), defaults...)
 	if err != nil {
 		return err
 	}
-	rates, err := createRates(size, equals)
+	cells := map[string]shareCells{}
+	var failures []error
+	for _, s := range selected {
+		fmt.Fprintf(os.Stderr, "bench: %s\n", s.name)
+		cells[s.name] = shareCells{}
+		if err := cells[s.name].measure(s, size); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", s.name, err))
+		}
+	}
+	return errors.Join(append(failures, report(instancesTable(namesOf(selected), cells)))...)
+}
+
+// shareCells are a system's cells in the table, by row.
+type shareCells map[string]string
+
+func instancesTable(names []string, cells map[string]shareCells) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n\nValues of 1 KiB. Added to each round trip to the database: %s. In brackets the ratio to one instance.\n\n",
+		machine(), *delay)
+	writeHeader(&b, names...)
+	for _, m := range []struct{ id, title string }{
+		{"one", fmt.Sprintf("create, %d clients, one instance", clients)},
+		{"all", fmt.Sprintf("create, %d clients, %d instances", clients, equals)},
+		{"each", "each of them"},
+		{"trip", "median round trip to the database: idle / one instance / all"},
+		{"event", fmt.Sprintf("event at another instance after the answer, a write every %s: p50 / p99 / longest", eventGap)},
+		{"idle", "an idle instance of two"},
+	} {
+		writeRow(&b, m.title, names, func(name string) string { return cmp.Or(cells[name][m.id], nothing) })
+	}
+	return b.String()
+}
+
+func (c shareCells) measure(s system, size sizes) error {
+	one, err := measureCreates(s, size, 1)
+	if err != nil {
+		return err
+	}
+	c["one"] = fmt.Sprintf("%.0f/s", one.rates[0])
+	all, err := measureCreates(s, size, equals)
 	if err != nil {
 		return err
 	}
 	together := 0.0
-	for _, r := range rates {
-		together += r
+	var each []string
+	for _, rate := range all.rates {
+		together += rate
+		each = append(each, fmt.Sprintf("%.0f/s", rate))
 	}
-	fmt.Printf("create, %d clients: one instance %.0f/s; %d instances %.0f/s (%.2f), each %.0f, slowest to fastest %.2f\n",
-		clients, rate[0], equals, together, together/rate[0], rates, slices.Min(rates)/slices.Max(rates))
-	if err := eventLatency(size); err != nil {
+	c["all"], c["each"] = fmt.Sprintf("%.0f/s (%.2f)", together, together/one.rates[0]), strings.Join(each, ", ")
+	if *url == "" {
+		c["trip"] = fmt.Sprintf("%.2f / %.2f / %.2f ms", one.idleTripMs, one.busyTripMs, all.busyTripMs)
+	}
+	if isKine(s) {
+		return nil // its instances don't list each other, and poll for events once a second
+	}
+	if c["event"], err = eventLatency(s, size); err != nil || *url != "" {
 		return err
 	}
-	if *url != "" {
-		return nil
-	}
-	return idleCost()
+	c["idle"], err = idleCost(s)
+	return err
 }
 
-func openShare(count int, flags ...string) (*share, error) {
+func openShare(of system, count int, flags ...string) (*share, error) {
 	folder, err := os.MkdirTemp(*work, "instances-")
 	if err != nil {
 		return nil, err
@@ -69,13 +120,13 @@ func openShare(count int, flags ...string) (*share, error) {
 		return nil, err
 	}
 	if s.url == "" {
-		if err := s.startPostgres(flags...); err != nil {
+		if err := s.startDistantPostgres(flags...); err != nil {
 			s.close()
 			return nil, err
 		}
 	}
 	for n := range count {
-		i := &instance{system: systems()[len(checkouts())+1], folder: filepath.Join(folder, strconv.Itoa(n)), url: s.url}
+		i := &instance{system: of, folder: filepath.Join(folder, strconv.Itoa(n)), url: s.url}
 		if err := os.Mkdir(i.folder, 0o700); err == nil {
 			_, err = i.startServer()
 		}
@@ -88,25 +139,68 @@ func openShare(count int, flags ...string) (*share, error) {
 	return s, nil
 }
 
+func (s *share) startDistantPostgres(flags ...string) (err error) {
+	if err = s.startPostgres(flags...); err != nil || *delay == 0 {
+		return err
+	}
+	if s.relay, err = startRelay(s.dbAddress, *delay); err != nil {
+		return err
+	}
+	s.dbAddress = s.relay.Addr().String()
+	s.url = postgresURL(s.dbAddress)
+	return nil
+}
+
 func (s *share) close() {
 	for _, i := range s.servers {
 		i.stopServer()
 	}
+	if s.relay != nil {
+		s.relay.Close()
+	}
 	s.instance.close()
 }
 
-// createRates is what each of so many instances creates a second, all at once, its clients among them evenly.
-func createRates(size sizes, count int) ([]float64, error) {
-	s, err := openShare(count)
+// creates is what each instance creates a second, and the round trip to PostgreSQL before and during that load.
+type creates struct {
+	rates                  []float64
+	idleTripMs, busyTripMs float64
+}
+
+// measureCreates loads so many instances at once, with the clients spread evenly over them.
+func measureCreates(of system, size sizes, count int) (c creates, err error) {
+	s, err := openShare(of, count)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	defer s.close()
-	if _, err := s.createAtOnce(fmt.Sprintf("/registry/warm%d/", time.Now().UnixNano()), size.warm, shareWarmSeconds); err != nil {
-		return nil, err
+	if c.idleTripMs, err = s.roundTripDuring(func() error { time.Sleep(time.Second); return nil }); err != nil {
+		return c, err
 	}
-	// The time is what ends it, so that each instance has the others beside it all the time.
-	return s.createAtOnce(fmt.Sprintf("/registry/load%d/", time.Now().UnixNano()), size.ops*100, rateSeconds)
+	if _, err := s.createAtOnce(fmt.Sprintf("/registry/warm%d/", time.Now().UnixNano()), size.warm, unlessQuick(shareWarmSeconds, 1)); err != nil {
+		return c, err
+	}
+	c.busyTripMs, err = s.roundTripDuring(func() (err error) {
+		// The time is what ends it, so that each instance has the others beside it all the time.
+		c.rates, err = s.createAtOnce(fmt.Sprintf("/registry/load%d/", time.Now().UnixNano()), size.ops*100, unlessQuick(rateSeconds, 1))
+		return err
+	})
+	return c, err
+}
+
+// roundTripDuring runs a task and measures the round trip meanwhile, except with -url.
+func (s *share) roundTripDuring(task func() error) (float64, error) {
+	if s.db == nil {
+		return 0, task()
+	}
+	ctx, end := context.WithCancel(context.Background())
+	failed := make(chan error, 1)
+	go func() {
+		defer end()
+		failed <- task()
+	}()
+	took, err := roundTrip(ctx, s.dbAddress)
+	return took, errors.Join(<-failed, err)
 }
 
 // shareWarmSeconds ends the warm-up of several instances: each compiles for itself, on the same processors.
@@ -136,16 +230,16 @@ func (s *share) createAtOnce(prefix string, n, seconds int) ([]float64, error) {
 }
 
 // eventLatency is the time from one instance's answer to the event at a watcher of another.
-func eventLatency(size sizes) error {
-	s, err := openShare(2)
+func eventLatency(of system, size sizes) (string, error) {
+	s, err := openShare(of, 2)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer s.close()
 	var conns [2]*clientv3.Client
 	for k, i := range s.servers {
 		if conns[k], err = i.dial(); err != nil {
-			return err
+			return "", err
 		}
 		defer conns[k].Close()
 	}
@@ -153,20 +247,20 @@ func eventLatency(size sizes) error {
 	defer cancel()
 	prefix := fmt.Sprintf("/event%d/", time.Now().UnixNano())
 	if err := awaitMembers(ctx, conns[0], 2); err != nil {
-		return err
+		return "", err
 	}
 	watch := conns[1].Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 	if created := <-watch; !created.Created {
-		return fmt.Errorf("no watcher: %w", created.Err())
+		return "", fmt.Errorf("no watcher: %w", created.Err())
 	}
 	var took []time.Duration
 	for n := range size.lone {
 		if _, err := conns[0].Put(ctx, prefix+strconv.Itoa(n), "v"); err != nil {
-			return err
+			return "", err
 		}
 		answered := time.Now()
 		if response, ok := <-watch; !ok || response.Err() != nil || len(response.Events) != 1 {
-			return fmt.Errorf("not one event: %v, %w", response.Events, response.Err())
+			return "", fmt.Errorf("not one event: %v, %w", response.Events, response.Err())
 		}
 		if n >= size.lone/4 { // the first warm up
 			took = append(took, time.Since(answered))
@@ -174,9 +268,7 @@ func eventLatency(size sizes) error {
 		time.Sleep(eventGap)
 	}
 	slices.Sort(took)
-	fmt.Printf("event at another instance after the answer, one write every %s: p50 %.2f ms, p99 %.2f ms, longest %.2f ms\n",
-		eventGap, millis(took[len(took)/2]), millis(took[len(took)*99/100]), millis(took[len(took)-1]))
-	return nil
+	return fmt.Sprintf("%.2f / %.2f / %.2f ms", millis(took[len(took)/2]), millis(took[len(took)*99/100]), millis(took[len(took)-1])), nil
 }
 
 func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
@@ -192,30 +284,29 @@ func awaitMembers(ctx context.Context, c *clientv3.Client, count int) error {
 }
 
 // idleCost counts the statements that the database logs for an instance without clients, and its connections.
-func idleCost() error {
-	s, err := openShare(2, "-c", "log_statement=all")
+func idleCost(of system) (string, error) {
+	s, err := openShare(of, 2, "-c", "log_statement=all")
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer s.close()
-	time.Sleep(idleAfter)
+	time.Sleep(unlessQuick(idleAfter, 0))
 	before, err := s.statements()
 	if err != nil {
-		return err
+		return "", err
 	}
-	time.Sleep(idleFor)
+	window := unlessQuick(idleFor, time.Second)
+	time.Sleep(window)
 	after, err := s.statements()
 	if err != nil {
-		return err
+		return "", err
 	}
 	connections, err := s.connections()
 	if err != nil {
-		return err
+		return "", err
 	}
 	n := float64(len(s.servers))
-	fmt.Printf("an idle instance of %d: %.2f statements/s, %.1f connections\n", len(s.servers),
-		float64(after-before)/idleFor.Seconds()/n, float64(connections)/n)
-	return nil
+	return fmt.Sprintf("%.2f statements/s, %.1f connections", float64(after-before)/window.Seconds()/n, float64(connections)/n), nil
 }
 
 func (s *share) statements() (int, error) {

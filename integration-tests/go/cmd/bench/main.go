@@ -13,7 +13,7 @@ import (
 
 var (
 	root     = flag.String("root", ".", "Rowan's repository")
-	bin      = flag.String("bin", "", "folder of etcd, kine and load")
+	bin      = flag.String("bin", "", "folder of etcd, etcdctl, kine, kube-apiserver and load")
 	postgres = flag.String("postgres", "", "folder of PostgreSQL's programs, with initdb and postgres")
 	work     = flag.String("work", "", "folder for the servers' data, on the disk that is to be measured")
 	rounds   = flag.Int("rounds", 3, "rounds; each number is the median of them")
@@ -21,8 +21,9 @@ var (
 	million  = flag.Bool("million", false, "also start each server over 1,000,000 keys")
 	only     = flag.String("only", "", "comma separated systems to run; default all")
 	three    = flag.Bool("quorum", false, "measure three members of a quorum beside three of etcd instead")
-	shared   = flag.Bool("instances", false, "measure several instances of Rowan over one database instead")
+	shared   = flag.Bool("instances", false, "measure several instances over one database instead")
 	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
+	delay    = flag.Duration("delay", 0, "with -instances: time that is added to each round trip to PostgreSQL")
 	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
 	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
 	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: seconds that are measured; default 30 and 60")
@@ -71,6 +72,9 @@ func run() error {
 	}
 	if *seconds < 0 || *seconds > 0 && *nodeCounts == "" {
 		return errors.New("-seconds must be positive, and needs -cluster or -idle")
+	}
+	if *delay < 0 || *delay > 0 && (!*shared || *url != "") {
+		return errors.New("-delay must be positive, and needs -instances without -url")
 	}
 	if *secure && *console {
 		return errors.New("-console doesn't support -tls")

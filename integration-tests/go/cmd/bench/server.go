@@ -55,13 +55,14 @@ func (p *process) stop(signal os.Signal) {
 
 // instance is a running system with all that belongs to it.
 type instance struct {
-	system  system
-	folder  string
-	address string
-	url     string // of the database
-	db      *process
-	server  *process
-	group   *memoryGroup // with -memory
+	system    system
+	folder    string
+	address   string
+	url       string // of the database
+	dbAddress string
+	db        *process
+	server    *process
+	group     *memoryGroup // with -memory
 }
 
 // open makes an empty store and starts the system over it; ready is how long the start took.
@@ -105,7 +106,7 @@ func (i *instance) startPostgres(flags ...string) error {
 		return err
 	}
 	_, port, _ := net.SplitHostPort(address)
-	i.url = "postgres://postgres@" + address + "/postgres?sslmode=disable"
+	i.dbAddress, i.url = address, postgresURL(address)
 	command := append(prefix, filepath.Join(*postgres, "postgres"), "-D", database, "-p", port, "-c", "unix_socket_directories=")
 	i.db, err = start("postgres", filepath.Join(i.folder, "postgres.log"), append(command, flags...))
 	if err != nil {
@@ -118,6 +119,10 @@ func (i *instance) startPostgres(flags ...string) error {
 		}
 		return err
 	})
+}
+
+func postgresURL(address string) string {
+	return "postgres://postgres@" + address + "/postgres?sslmode=disable"
 }
 
 // startServer starts the system over what is there, and waits until it answers a read.
