@@ -98,6 +98,9 @@ func run() error {
 	if *nodeCounts != "" {
 		return measureNodes()
 	}
+	if *firstMinute {
+		return measureFirstMinute()
+	}
 	if *large > 0 {
 		return measureLarge()
 	}

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+var firstMinute = flag.Bool("first-minute", false, "measure etcdctl check perf right after the start, and a quorum's start, instead")
+
+// starts is how often a round starts each quorum with and without TLS. The first election takes a random time.
+const starts = 3
+
+// measureFirstMinute shows how well each system serves right after its start. An error of one system doesn't stop the others.
+func measureFirstMinute() error {
+	selected, err := choose(subjects(systems()))
+	if err != nil {
+		return err
+	}
+	secured, err := newAuthority()
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(secured.folder)
+	r := results{}
+	var failures []error
+	for round := range *rounds {
+		for _, s := range selected {
+			fmt.Fprintf(os.Stderr, "bench: round %d of %d, %s\n", round+1, *rounds, s.name)
+			err := measureCheck(s, r)
+			for n := 0; err == nil && isQuorum(s) && n < unlessQuick(starts, 1); n++ {
+				err = errors.Join(measureStart(s, nil, "plain", r), measureStart(s, secured, "tls", r))
+			}
+			if err != nil {
+				failures = append(failures, fmt.Errorf("%s: %w", s.name, err))
+			}
+		}
+	}
+	return errors.Join(append(failures, report(firstMinuteTable(selected, r)))...)
+}
+
+func isQuorum(s subject) bool { return slices.Contains(namesOf(quorums()), s.name) }
+
+func measureCheck(s subject, r results) error {
+	c, err := s.open()
+	if err != nil {
+		return err
+	}
+	defer c.discard()
+	output, err := checkPerf(c.all().address)
+	if err != nil {
+		return err
+	}
+	result := parseCheck(output)
+	if result.passed {
+		r.add("passed", s.name, sample{})
+	} else {
+		r.add("failed", s.name, sample{})
+		fmt.Fprint(os.Stderr, output)
+	}
+	if result.finished {
+		r.add("slowest", s.name, sample{value: result.slowestMs})
+		r.add("writes", s.name, sample{value: result.writesPerSecond})
+	}
+	return nil
+}
+
+// measureStart starts a quorum with certificates of an authority, or without TLS for nil. It ignores -tls.
+func measureStart(s subject, a *authority, id string, r results) error {
+	defer func(usual *authority) { issuer = usual }(issuer)
+	issuer = a
+	began := time.Now()
+	c, err := s.open()
+	if err != nil {
+		return err
+	}
+	r.add(id, s.name, sample{value: millis(time.Since(began))})
+	c.discard()
+	return nil
+}
+
+func firstMinuteTable(selected []subject, r results) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n\n`etcdctl check perf --load m` right after the first read. Medians of %d rounds; in brackets the ratio to "+
+		"etcd with as many members.\n\n", machine(), *rounds)
+	writeHeader(&b, "passes", "slowest request", "in the worst round", "throughput")
+	for _, s := range selected {
+		base := "etcd"
+		if isQuorum(s) {
+			base = "etcd-quorum"
+		}
+		passed, slowest, worst := len(r["passed"][s.name]), r["slowest"][s.name], 0.0
+		for _, each := range slowest {
+			worst = max(worst, each.value)
+		}
+		writeCells(&b, s.name, fmt.Sprintf("%d of %d", passed, passed+len(r["failed"][s.name])), cell(slowest, r["slowest"][base], "ms"),
+			cell(known(worst), nil, "ms"), cell(r["writes"][s.name], r["writes"][base], "writes/s"))
+	}
+	if r["tls"] == nil {
+		return b.String()
+	}
+	b.WriteString("\nThree members, from the start until all serve. In brackets the ratio to the start without TLS.\n\n")
+	writeHeader(&b, "without TLS", "mutual TLS for clients and peers")
+	for _, s := range selected {
+		if isQuorum(s) {
+			writeCells(&b, s.name, cell(r["plain"][s.name], nil, "ms"), cell(r["tls"][s.name], r["plain"][s.name], "ms"))
+		}
+	}
+	return b.String()
+}
