@@ -70,7 +70,7 @@ func run() error {
 	if *limit > 0 && *minutes < 1 {
 		return errors.New("-memory needs -soak")
 	}
-	if *seconds < 0 || *seconds > 0 && *nodeCounts == "" {
+	if *seconds < 0 || *seconds > 0 && *nodeCounts == "" && !*idle {
 		return errors.New("-seconds must be positive, and needs -cluster or -idle")
 	}
 	if *delay < 0 || *delay > 0 && (!*shared || *url != "") {
@@ -100,6 +100,9 @@ func run() error {
 	}
 	if *firstMinute {
 		return measureFirstMinute()
+	}
+	if *idle {
+		return measureIdle()
 	}
 	if *large > 0 {
 		return measureLarge()

@@ -188,14 +188,19 @@ func (i *instance) memory() (float64, error) { return i.status("VmRSS:") }
 
 // status is an amount of memory in MiB that Linux tells of the server's process.
 func (i *instance) status(name string) (float64, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", i.server.command.Process.Pid))
+	kib, err := i.procNumber("status", name)
+	return kib / 1024, err
+}
+
+// procNumber is the number after a name in a file of the server's folder in /proc.
+func (i *instance) procNumber(file, name string) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", i.server.command.Process.Pid, file))
 	if err != nil {
 		return 0, err
 	}
 	for row := range strings.Lines(string(text)) {
 		if fields := strings.Fields(row); len(fields) > 1 && fields[0] == name {
-			kib, err := strconv.ParseFloat(fields[1], 64)
-			return kib / 1024, err
+			return strconv.ParseFloat(fields[1], 64)
 		}
 	}
 	return 0, fmt.Errorf("no %s in %s", name, text)

@@ -34,6 +34,9 @@ var measures = []row{
 	{"count", "count of all keys", "/s"},
 	{"watch", "events to 100 watchers", "/s"},
 	{"memory", "memory of the server", "MiB"},
+	{"anonymous", "anonymous memory", "MiB"},
+	{"idle-processor", "processor time", "ms/s"},
+	{"written", "written to the disk a day", "MiB"},
 	{"restore", "restore, from a snapshot or from the archive", "ms"},
 	{"disk", "disk", "MiB"},
 	{"ready", "start to ready, empty", "ms"},
@@ -95,6 +98,9 @@ func cell(own, base []sample, unit string) string {
 	}
 	value := median(own, func(s sample) float64 { return s.value })
 	text := fmt.Sprintf("%.0f %s", value, unit)
+	if unit == "ms/s" {
+		text = fmt.Sprintf("%.1f %s", value, unit)
+	}
 	if unit == "/s" {
 		text = fmt.Sprintf("%.0f%s, %.2f / %.2f ms", value, unit,
 			median(own, func(s sample) float64 { return s.p50 }), median(own, func(s sample) float64 { return s.p99 }))
