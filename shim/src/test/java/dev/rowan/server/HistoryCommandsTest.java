@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.Main;
 import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.proto.authpb.Permission;
+import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
+import dev.rowan.proto.etcdserverpb.AuthGrpc;
+import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
@@ -178,6 +185,33 @@ class HistoryCommandsTest {
       assertThat(run("undelete", "lock", "--write", at).out()).contains("its lease has ended");
       assertThat(run("undelete", "lock", "--write", "--without-lease", at).status()).isZero();
       assertThat(run("show", "lock", "-o", "json", at).out()).contains("\"lease\":0");
+    });
+  }
+
+  @Test
+  void undeleteSaysThatItsWriteWasDenied() throws Exception {
+    withServer((channel, at) -> {
+      put(channel, SETTINGS, "one");
+      delete(channel, SETTINGS);
+      var auth = AuthGrpc.newBlockingStub(channel);
+      for (String name : List.of("root", "reader")) {
+        auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("p").build());
+        auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+      }
+      ByteString zero = ByteString.copyFromUtf8("\0");
+      auth.roleGrantPermission(
+          AuthRoleGrantPermissionRequest.newBuilder()
+              .setName("reader")
+              .setPerm(Permission.newBuilder().setKey(zero).setRangeEnd(zero))
+              .build());
+      auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+      Output denied = run("undelete", "configmaps/shop/settings", "--write", "--user=reader:p", at);
+
+      assertThat(denied.err()).contains("writing " + SETTINGS, "permission denied");
+      assertThat(denied.status()).isOne();
     });
   }
 }

@@ -226,7 +226,9 @@ public final class Undelete {
     try {
       return source.server().call(channel -> kv(channel).txn(txn)).getSucceeded();
     } catch (StatusRuntimeException e) {
-      throw source.server().failed("writing " + VisibleText.of(old.getKey().toStringUtf8()), e);
+      String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
+      // Without its cause: after a denial, the search would go on with other keys.
+      throw new CommandException(String.valueOf(source.server().failed(doing, e).getMessage()));
     }
   }
 
