@@ -20,6 +20,11 @@ public interface RevisionLog extends AutoCloseable {
   /** Whether other instances may append to the same log. */
   boolean shared();
 
+  /** Whether rows are read from a file of this machine, whose pages the kernel caches. */
+  default boolean local() {
+    return !shared();
+  }
+
   /**
    * Whether this is the file of a quorum's member that doesn't run. The others may have appended
    * more.

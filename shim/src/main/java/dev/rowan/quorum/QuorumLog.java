@@ -130,6 +130,11 @@ public final class QuorumLog implements RevisionLog {
   }
 
   @Override
+  public boolean local() {
+    return true;
+  }
+
+  @Override
   public boolean shared() {
     return true;
   }

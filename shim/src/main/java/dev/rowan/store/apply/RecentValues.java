@@ -1,52 +1,126 @@
 package dev.rowan.store.apply;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.proto.mvccpb.KeyValue;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.function.ToIntFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest rows, up to a number of bytes. The oldest row leaves first, however often it is read.
- * Any thread; each call holds the lock for less than a microsecond.
+ * The rows of the last seconds, up to a number of bytes. The oldest row leaves first, however often
+ * it is read. Any thread; a call holds the lock while it copies one row.
+ *
+ * <p>The rows lie encoded, one behind the other, in chunks outside the heap. On the heap each would
+ * live just long enough for the collector to copy it to the old generation.
  */
 final class RecentValues {
-  private final long bytesMax;
-  private final ToIntFunction<KeyValue> weight;
+  /** A chunk that wasn't written for so long makes room. So a quiet store has few chunks. */
+  static final Duration KEPT = Duration.ofSeconds(5);
 
-  // Guarded by this.
-  private final Map<Long, KeyValue> rows = new LinkedHashMap<>();
-  private long bytes;
+  private static final int CHUNKS_MAX = 128;
+
+  private final int chunkBytes;
+  private final LongSupplier nanoTime;
+
+  // Guarded by this. A position counts all bytes that were ever added.
+  private final List<Chunk> chunks = new ArrayList<>();
+  private final Map<Long, Place> places = new LinkedHashMap<>();
+  private long firstPosition;
+  private long endPosition;
   private long hits;
   private long misses;
 
-  RecentValues(long bytesMax, ToIntFunction<KeyValue> weight) {
-    this.bytesMax = bytesMax;
-    this.weight = weight;
-  }
+  private record Place(long position, int length) {}
 
-  /** Adds a row as the newest. A row that is there already moves. */
-  synchronized void put(long id, KeyValue row) {
-    KeyValue before = rows.remove(id);
-    if (before != null) {
-      bytes -= weight.applyAsInt(before);
-    }
-    rows.put(id, row);
-    bytes += weight.applyAsInt(row);
-    Iterator<KeyValue> first = rows.values().iterator();
-    while (bytes > bytesMax) {
-      bytes -= weight.applyAsInt(first.next());
-      first.remove();
+  private static final class Chunk {
+    final ByteBuffer bytes;
+    long writtenNanos;
+
+    Chunk(int size) {
+      bytes = ByteBuffer.allocateDirect(size);
     }
   }
 
-  synchronized @Nullable KeyValue get(long id) {
-    KeyValue row = rows.get(id);
+  RecentValues(long bytesMax, LongSupplier nanoTime) {
+    this.chunkBytes = Math.toIntExact(bytesMax / CHUNKS_MAX);
+    this.nanoTime = nanoTime;
+  }
+
+  /** Adds a row as the newest, unless it is too large. A row that is there already moves. */
+  void put(long id, KeyValue row) {
+    if (row.getSerializedSize() <= (CHUNKS_MAX - 1L) * chunkBytes) {
+      append(id, row.toByteArray());
+    }
+  }
+
+  private synchronized void append(long id, byte[] row) {
+    long now = nanoTime.getAsLong();
+    Place place = new Place(endPosition, row.length);
+    for (int done = 0, length; done < row.length; done += length) {
+      int offset = (int) (endPosition % chunkBytes);
+      if (offset == 0) {
+        addChunk(now);
+      }
+      length = Math.min(row.length - done, chunkBytes - offset);
+      chunks.getLast().bytes.put(offset, row, done, length);
+      chunks.getLast().writtenNanos = now;
+      endPosition += length;
+    }
+    places.remove(id);
+    places.put(id, place);
+  }
+
+  /** Uses the oldest chunk again if its rows have to leave. */
+  private void addChunk(long now) {
+    Chunk free = null;
+    while (chunks.size() == CHUNKS_MAX
+        || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > KEPT.toNanos())) {
+      free = chunks.removeFirst();
+      firstPosition += chunkBytes;
+    }
+    Iterator<Place> oldest = places.values().iterator();
+    while (oldest.hasNext() && oldest.next().position < firstPosition) {
+      oldest.remove();
+    }
+    chunks.add(free == null ? new Chunk(chunkBytes) : free);
+  }
+
+  @Nullable KeyValue get(long id) {
+    byte[] row = copy(id);
     if (row == null) {
+      return null;
+    }
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(row).newCodedInput();
+    in.enableAliasing(true);
+    try {
+      return KeyValue.parseFrom(in);
+    } catch (IOException e) {
+      throw new UncheckedIOException("a row changed in memory", e);
+    }
+  }
+
+  private synchronized byte @Nullable [] copy(long id) {
+    Place place = places.get(id);
+    if (place == null) {
       misses++;
-    } else {
-      hits++;
+      return null;
+    }
+    hits++;
+    byte[] row = new byte[place.length];
+    for (int done = 0, length; done < row.length; done += length) {
+      long at = place.position + done - firstPosition;
+      int offset = (int) (at % chunkBytes);
+      length = Math.min(row.length - done, chunkBytes - offset);
+      chunks.get((int) (at / chunkBytes)).bytes.get(offset, row, done, length);
     }
     return row;
   }
@@ -60,6 +134,6 @@ final class RecentValues {
   }
 
   synchronized long bytes() {
-    return bytes;
+    return (long) chunks.size() * chunkBytes;
   }
 }

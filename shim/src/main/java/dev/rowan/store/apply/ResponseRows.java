@@ -29,6 +29,7 @@ public final class ResponseRows implements AutoCloseable {
   private final ValueCache values;
   private final Runnable progress;
   private final long bytesMax;
+  private final boolean events;
   private long bytes;
 
   /** Rejects an answer for which there is no memory. */
@@ -58,6 +59,16 @@ public final class ResponseRows implements AutoCloseable {
    * @param progress runs after each piece, so that a long answer does not time out
    */
   public ResponseRows(ValueCache values, Runnable progress, long bytesMax) {
+    this(values, progress, bytesMax, false);
+  }
+
+  /** Reads rows for a watcher's events. */
+  public static ResponseRows ofEvents(ValueCache values, long bytesMax) {
+    return new ResponseRows(values, () -> {}, bytesMax, true);
+  }
+
+  private ResponseRows(ValueCache values, Runnable progress, long bytesMax, boolean events) {
+    this.events = events;
     this.values = values;
     this.progress = progress;
     this.bytesMax = bytesMax;
@@ -78,7 +89,12 @@ public final class ResponseRows implements AutoCloseable {
       int to = Math.min(from + pieceRows, ids.length);
       @Nullable KeyValue[] rows = Arrays.copyOfRange(found, from, to);
       long pieceBytes = rows.length <= PIECE_ROWS_MIN ? Long.MAX_VALUE : PIECE_BYTES;
-      if (!values.read(Arrays.copyOfRange(ids, from, to), rows, pieceBytes)) {
+      long[] piece = Arrays.copyOfRange(ids, from, to);
+      boolean fit =
+          events
+              ? values.readEvents(piece, rows, pieceBytes)
+              : values.read(piece, rows, pieceBytes);
+      if (!fit) {
         pieceRows = PIECE_ROWS_MIN;
         progress.run();
         continue;

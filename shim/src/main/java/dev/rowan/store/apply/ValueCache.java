@@ -11,6 +11,7 @@ import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,15 @@ public final class ValueCache {
 
   /** The part of the cache that is for recent rows: one in so many bytes. */
   private static final int RECENT_SHARE = 4;
+
+  /**
+   * Bytes of the newest rows over a local file. The kernel caches its pages, and a row from there
+   * takes some microseconds. Each byte on the heap needs as much again as room for the collector.
+   */
+  private static final long LOCAL_BYTES_MAX = 32L << 20;
+
+  /** A row of this size takes the room of several small ones, but is as cheap to read again. */
+  private static final int LARGE_BYTES = 4 << 10;
 
   private final RevisionLog log;
   private final Cache<Long, KeyValue> newest;
@@ -55,10 +65,11 @@ public final class ValueCache {
     this.log = log;
     this.responseBytesMax = responseBytesMax;
     long recentBytes = cacheBytes / RECENT_SHARE;
-    this.recent = new RecentValues(recentBytes, ValueCache::weight);
+    this.recent = new RecentValues(recentBytes, System::nanoTime);
     this.newest =
         Caffeine.newBuilder()
-            .maximumWeight(cacheBytes - recentBytes)
+            .maximumWeight(
+                Math.min(cacheBytes - recentBytes, log.local() ? LOCAL_BYTES_MAX : Long.MAX_VALUE))
             .weigher((Long id, KeyValue kv) -> weight(kv))
             // Eviction takes microseconds; another thread for it would cost more.
             .executor(Runnable::run)
@@ -83,14 +94,19 @@ public final class ValueCache {
     return bytes;
   }
 
-  /** Adds the row of a change that is about to be published. */
+  /**
+   * Adds the row of a change that is about to be published. Over a local file, a large row stays
+   * only if somebody reads it later. So pods don't push out the nodes' leases.
+   */
   public void add(Change change) {
     if (change.previousId() != 0) {
       supersede(change.previousId());
     }
     if (!change.deletion()) {
       recent.put(change.id(), change.kv());
-      newest.put(change.id(), change.kv());
+      if (weight(change.kv()) < LARGE_BYTES || !log.local()) {
+        newest.put(change.id(), change.kv());
+      }
     }
   }
 
@@ -115,6 +131,18 @@ public final class ValueCache {
    * @return false if the missing values have more than {@code bytesMax} bytes; their gaps stay
    */
   public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax) throws LogException {
+    return read(ids, found, bytesMax, newest::put);
+  }
+
+  /** Reads the rows of events. Other watchers may need them in a moment, but nobody later. */
+  public boolean readEvents(long[] ids, @Nullable KeyValue[] found, long bytesMax)
+      throws LogException {
+    return read(ids, found, bytesMax, recent::put);
+  }
+
+  private boolean read(
+      long[] ids, @Nullable KeyValue[] found, long bytesMax, BiConsumer<Long, KeyValue> cache)
+      throws LogException {
     int[] places = new int[ids.length];
     long[] missing = new long[ids.length];
     int n = 0;
@@ -137,7 +165,7 @@ public final class ValueCache {
       if (row != null) {
         KeyValue kv = Change.keyValue(row);
         found[place] = kv;
-        newest.put(ids[place], kv);
+        cache.accept(ids[place], kv);
       }
     }
     return true;

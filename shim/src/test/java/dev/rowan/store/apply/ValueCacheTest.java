@@ -45,13 +45,17 @@ class ValueCacheTest {
 
   /** Has a key's row published, and returns its id. */
   private long put(int key, long previousId) {
+    return put(key, previousId, 1024);
+  }
+
+  private long put(int key, long previousId, int valueBytes) {
     long id = RowId.of(++revision, 0);
     values.add(
         new Change(
             id,
             KeyValue.newBuilder()
                 .setKey(ByteString.copyFromUtf8("key" + key))
-                .setValue(ByteString.copyFrom(new byte[1024]))
+                .setValue(ByteString.copyFrom(new byte[valueBytes]))
                 .setModRevision(revision)
                 .setVersion(1)
                 .build(),
@@ -127,5 +131,19 @@ class ValueCacheTest {
 
     assertThat(last).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
     assertThat(values.bytes()).isLessThanOrEqualTo(CACHE_BYTES);
+  }
+
+  @Test
+  void largeRowsDoNotTakeTheRoomOfSmallOnes() {
+    for (int i = 0; i < UPDATES; i++) {
+      put(KEYS + i, 0, 8 << 10);
+    }
+    List<Long> small = new ArrayList<>();
+    for (int key = 0; key < KEYS; key++) {
+      small.add(put(key, 0));
+    }
+    put(KEYS, 0, 15 << 10);
+
+    assertThat(small).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
   }
 }
