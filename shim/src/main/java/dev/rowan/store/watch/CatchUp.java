@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,7 @@ final class CatchUp implements Runnable {
   private final KeyIndexView view;
   private final Consumer<End> ended;
   private long next;
+  private @Nullable MissedEvents unsent;
   private long tooLargeRevision;
 
   /**
@@ -35,27 +37,42 @@ final class CatchUp implements Runnable {
    *
    * @param sentRevision the revision up to which all events were sent
    * @param tooLargeRevision the next revision with events if they can never be sent, or else 0
+   * @param unsent the next events, if they were found already
    */
-  record End(long sentRevision, long tooLargeRevision) {}
+  record End(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
 
-  /** Creates a task for one run. */
-  CatchUp(WatchedStore store, Watcher watcher, KeyIndexView view, Consumer<End> ended) {
+  /**
+   * Creates a task for one run.
+   *
+   * @param unsent what the last run left; null to search the index
+   */
+  CatchUp(
+      WatchedStore store,
+      Watcher watcher,
+      KeyIndexView view,
+      @Nullable MissedEvents unsent,
+      Consumer<End> ended) {
     this.store = store;
     this.watcher = watcher;
     this.view = view;
     this.ended = ended;
     this.next = watcher.nextRevision();
+    this.unsent = unsent != null && unsent.holdFor(view) ? unsent : null;
   }
 
   @Override
   public void run() {
     try {
       while (next <= view.revision() && !watcher.closed() && watcher.stream().ready()) {
-        long through = Math.min(view.revision(), next + WINDOW_REVISIONS - 1);
-        if (!send(MissedEvents.find(view, watcher, next, through))) {
+        if (unsent == null) {
+          long through = Math.min(view.revision(), next + WINDOW_REVISIONS - 1);
+          unsent = MissedEvents.find(view, watcher, next, through);
+        }
+        if (!send(unsent)) {
           break;
         }
-        next = through + 1;
+        next = unsent.through() + 1;
+        unsent = null;
       }
     } catch (LogException e) {
       log.atWarn()
@@ -67,28 +84,25 @@ final class CatchUp implements Runnable {
       store.metrics().backgroundFailed("watch-hub");
       pause();
     } finally {
-      ended.accept(new End(next - 1, tooLargeRevision));
+      ended.accept(new End(next - 1, tooLargeRevision, unsent));
     }
   }
 
   /** Returns false if the stream has no room for all events, or if some cannot be read. */
   private boolean send(MissedEvents missed) throws LogException {
     int readRevisions = READ_REVISIONS;
-    int from = 0;
-    while (from < missed.size()) {
+    while (missed.size() > 0) {
       try {
-        int to = watcher.stream().ready() ? sendBurst(missed, from, readRevisions) : from;
-        if (to == from) {
+        if (!watcher.stream().ready() || !sendBurst(missed, readRevisions)) {
           return false;
         }
-        from = to;
       } catch (ResponseRows.NoMemory e) {
         if (e.temporary()) {
           pause();
           return false;
         }
         if (readRevisions == 1) {
-          tooLargeRevision = missed.revisionBefore(from + 1);
+          tooLargeRevision = missed.revisionBefore(1);
           return false;
         }
         readRevisions = 1;
@@ -99,12 +113,12 @@ final class CatchUp implements Runnable {
 
   /**
    * Sends whole revisions until a burst is full, or a single revision if {@code readRevisions} is
-   * 1. Returns the index after the last event that was sent.
+   * 1. Returns false if it sent nothing.
    */
-  private int sendBurst(MissedEvents missed, int from, int readRevisions) throws LogException {
-    try (ResponseRows rows = new ResponseRows(store.values(), () -> {}, store.eventBytesMax())) {
+  private boolean sendBurst(MissedEvents missed, int readRevisions) throws LogException {
+    try (ResponseRows rows = ResponseRows.ofEvents(store.values(), store.eventBytesMax())) {
       List<EncodedEvent> events = new ArrayList<>();
-      int at = from;
+      int at = 0;
       long bytes = 0;
       do {
         int to = missed.endOf(at, readRevisions);
@@ -117,12 +131,13 @@ final class CatchUp implements Runnable {
         at = to;
       } while (readRevisions > 1 && at < missed.size() && bytes < WatchStream.BURST_BYTES);
       byte[] header = store.header(view.revision());
-      if (at == from || !watcher.stream().send(watcher, _ -> header, events)) {
-        return from;
+      if (at == 0 || !watcher.stream().send(watcher, _ -> header, events)) {
+        return false;
       }
       store.metrics().eventsSent(events.size());
       next = missed.revisionBefore(at) + 1;
-      return at;
+      missed.removeFirst(at);
+      return true;
     }
   }
 

@@ -20,26 +20,28 @@ import org.jspecify.annotations.Nullable;
  * come from the value cache or the database.
  */
 final class MissedEvents {
-  private final KeyIndexView view;
   private final Watcher watcher;
+  private final long compactRevision;
+  private final long through;
   private final List<Found> found = new ArrayList<>();
 
   /** A change in the index; {@code previousId} is 0 if there is no previous value to show. */
   private record Found(long id, KeyEntry entry, boolean deletion, long previousId) {}
 
-  private MissedEvents(KeyIndexView view, Watcher watcher) {
-    this.view = view;
+  private MissedEvents(Watcher watcher, long compactRevision, long through) {
     this.watcher = watcher;
+    this.compactRevision = compactRevision;
+    this.through = through;
   }
 
   /** Finds the events of the revisions {@code from} to {@code through}, both included. */
   static MissedEvents find(KeyIndexView view, Watcher watcher, long from, long through) {
-    MissedEvents missed = new MissedEvents(view, watcher);
-    missed.find(from, through);
+    MissedEvents missed = new MissedEvents(watcher, view.compactRevision(), through);
+    missed.find(view, from);
     return missed;
   }
 
-  private void find(long from, long through) {
+  private void find(KeyIndexView view, long from) {
     view.changes(
         watcher.range().from(),
         watcher.range().to(),
@@ -55,6 +57,21 @@ final class MissedEvents {
 
   int size() {
     return found.size();
+  }
+
+  /** The last revision that was searched. */
+  long through() {
+    return through;
+  }
+
+  /** Whether a later view has the same events. A compaction removes previous values. */
+  boolean holdFor(KeyIndexView view) {
+    return view.compactRevision() == compactRevision;
+  }
+
+  /** Forgets the first events, which were sent. */
+  void removeFirst(int count) {
+    found.subList(0, count).clear();
   }
 
   /** The rows that the events need: one for each put, and one for each previous value. */
@@ -76,7 +93,7 @@ final class MissedEvents {
   private boolean wantsPrevious(Found change) {
     return watcher.options().previous()
         && change.previousId != 0
-        && RowId.revision(change.id) - 1 >= view.compactRevision();
+        && RowId.revision(change.id) - 1 >= compactRevision;
   }
 
   /**

@@ -30,6 +30,7 @@ final class UnsyncedWatchers {
   private final Executor readers;
   private final Executor hub;
   private final Set<Watcher> watchers = new LinkedHashSet<>();
+  private final UnsentEvents unsent = new UnsentEvents();
 
   /**
    * Creates an empty set.
@@ -80,6 +81,7 @@ final class UnsyncedWatchers {
 
   void remove(Watcher watcher) {
     watchers.remove(watcher);
+    var _ = unsent.take(watcher);
   }
 
   void catchUpAll() {
@@ -95,7 +97,7 @@ final class UnsyncedWatchers {
     if (watcher.nextRevision() > synced.view().revision()) {
       sync(watcher);
     } else if (watcher.nextRevision() < compactRevision) {
-      watchers.remove(watcher);
+      remove(watcher);
       watcher.stream().cancel(watcher, store.identity().header(0), compactRevision, "");
     } else if (watcher.stream().ready() && !sendCached(watcher)) {
       startReader(watcher);
@@ -103,14 +105,14 @@ final class UnsyncedWatchers {
   }
 
   private void sync(Watcher watcher) {
-    watchers.remove(watcher);
+    remove(watcher);
     synced.add(watcher);
   }
 
   /** Sends all missed events at once if they are few and in memory. */
   private boolean sendCached(Watcher watcher) {
     KeyIndexView view = synced.view();
-    if (view.revision() - watcher.nextRevision() >= INLINE_REVISIONS_MAX) {
+    if (unsent.has(watcher) || view.revision() - watcher.nextRevision() >= INLINE_REVISIONS_MAX) {
       return false;
     }
     MissedEvents missed = MissedEvents.find(view, watcher, watcher.nextRevision(), view.revision());
@@ -135,7 +137,11 @@ final class UnsyncedWatchers {
   private void startReader(Watcher watcher) {
     CatchUp catchUp =
         new CatchUp(
-            store, watcher, synced.view(), end -> hub.execute(() -> readerEnded(watcher, end)));
+            store,
+            watcher,
+            synced.view(),
+            unsent.take(watcher),
+            end -> hub.execute(() -> readerEnded(watcher, end)));
     try {
       readers.execute(catchUp);
       watcher.setCatchingUp(true);
@@ -148,6 +154,9 @@ final class UnsyncedWatchers {
     watcher.setCatchingUp(false);
     watcher.sentThrough(end.sentRevision());
     watcher.setIdle(false);
+    if (end.unsent() != null && !watcher.closed()) {
+      unsent.keep(watcher, end.unsent());
+    }
     if (end.tooLargeRevision() > 0 && !watcher.closed()) {
       giveUp(watcher, end.tooLargeRevision());
     } else {
@@ -160,7 +169,7 @@ final class UnsyncedWatchers {
     log.atWarn()
         .addKeyValue("revision", revision)
         .log("ended a watcher: the previous values of a revision need too much memory");
-    watchers.remove(watcher);
+    remove(watcher);
     watcher.stream().cancel(watcher, store.identity().header(0), revision + 1, TOO_LARGE);
   }
 }

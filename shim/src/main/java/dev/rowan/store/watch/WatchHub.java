@@ -6,6 +6,7 @@ import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A synced watcher is sent each commit by {@link EventDelivery}. A watcher that starts in the
  * past, or whose stream has no room, is unsynced: {@link UnsyncedWatchers} lets it catch up from
- * the key index. Until then it costs no memory but its next revision.
+ * the key index. Until then no values are kept for it.
  *
  * <pre>
  * commit 12: a, b   the watcher of a is sent 12; the stream of the watcher of b has no room:
@@ -38,6 +39,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
 
   /** Memory of a change, except its key and value. */
   private static final int CHANGE_BYTES = 128;
+
+  /** Bytes of changes up to which commits that wait are delivered as one. */
+  private static final long MERGED_BYTES_MAX = 256 << 10;
 
   /** Interval between checks of all unsynced watchers. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -131,14 +135,47 @@ public final class WatchHub implements CommitListener, AutoCloseable {
       reloaded(view);
       return;
     }
-    long size = bytes;
-    queuedBytes.addAndGet(size);
+    queuedBytes.addAndGet(bytes);
     queuedEvents.addAndGet(changes.size());
-    tasks.add(() -> {
-      queuedBytes.addAndGet(-size);
-      queuedEvents.addAndGet(-changes.size());
-      delivery.deliver(view, changes);
-    });
+    tasks.add(new Commit(view, changes, bytes));
+  }
+
+  /**
+   * A commit in the queue. One of concurrent writers takes along the commits that wait behind it,
+   * which saves each watcher responses. A lone writer's revisions arrive one by one, as from etcd.
+   */
+  private final class Commit implements Runnable {
+    private final KeyIndexView view;
+    private final List<Change> changes;
+    private final long bytes;
+
+    Commit(KeyIndexView view, List<Change> changes, long bytes) {
+      this.view = view;
+      this.changes = changes;
+      this.bytes = bytes;
+    }
+
+    private boolean hasSeveralRevisions() {
+      return !changes.isEmpty() && changes.getFirst().revision() < changes.getLast().revision();
+    }
+
+    @Override
+    public void run() {
+      KeyIndexView newest = view;
+      List<Change> all = new ArrayList<>(changes);
+      long allBytes = bytes;
+      while (tasks.peek() instanceof Commit next
+          && hasSeveralRevisions()
+          && allBytes + next.bytes <= MERGED_BYTES_MAX) {
+        tasks.remove();
+        newest = next.view;
+        all.addAll(next.changes);
+        allBytes += next.bytes;
+      }
+      queuedBytes.addAndGet(-allBytes);
+      queuedEvents.addAndGet(-all.size());
+      delivery.deliver(newest, all);
+    }
   }
 
   /** Lets all watchers catch up from the log. */

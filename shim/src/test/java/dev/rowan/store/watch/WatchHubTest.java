@@ -11,6 +11,8 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.watch.Watcher.WatchOptions;
@@ -119,6 +121,61 @@ class WatchHubTest {
     }
     assertThat(received).isEqualTo(written);
     awaitWatchers(1, 0);
+  }
+
+  /** The events that didn't fit were found before the compaction, with their previous values. */
+  @Test
+  void watcherThatIsBehindContinuesAtACompaction() {
+    String large = "x".repeat(WatchStream.BURST_BYTES / 8);
+    for (int revision = 2; revision <= 30; revision++) {
+      store.put("a", large);
+    }
+    client.create(range("a", "").setStartRevision(3).setPrevKv(true));
+    assertThat(client.next().getEvents(0).getKv().getModRevision()).isEqualTo(3);
+    // A burst is the 8 revisions that are read at once.
+    await().until(() -> hub.hub.counts().lagRevisions() == 20);
+
+    store.compact(11);
+    store.prune(100);
+    client.makeRoom(WatchClient.ALL);
+
+    for (int revision = 4; revision <= 30; revision++) {
+      Event event = client.take().getEvents(0);
+      assertThat(event.getKv().getModRevision()).isEqualTo(revision);
+      assertThat(event.hasPrevKv()).as("revision %d", revision).isEqualTo(revision != 11);
+    }
+  }
+
+  @Test
+  void commitsOfConcurrentWritersThatWaitShareAResponse() {
+    client.create(range("a", ""));
+    client.makeRoom(WatchClient.ALL);
+    List<Change> twoRevisions = new ArrayList<>();
+    store.listen((_, changes) -> twoRevisions.addAll(changes));
+    store.put("a", "1");
+    store.put("a", "2");
+    var busy = new CompletableFuture<Boolean>();
+    hub.hub.execute(_ -> busy.join());
+    hub.hub.committed(store.view(), twoRevisions);
+    store.listen(hub.hub::committed);
+    store.put("a", "3");
+    busy.complete(true);
+
+    assertThat(text(client.take())).containsExactly("2 a=1", "3 a=2", "4 a=3");
+  }
+
+  @Test
+  void commitsOfALoneWriterThatWaitArriveOneByOne() {
+    client.create(range("a", ""));
+    client.makeRoom(WatchClient.ALL);
+    var busy = new CompletableFuture<Boolean>();
+    hub.hub.execute(_ -> busy.join());
+    store.put("a", "1");
+    store.put("a", "2");
+    busy.complete(true);
+
+    assertThat(text(client.take())).containsExactly("2 a=1");
+    assertThat(text(client.take())).containsExactly("3 a=2");
   }
 
   @Test
