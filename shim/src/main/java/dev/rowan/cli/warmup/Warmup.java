@@ -5,6 +5,7 @@ import dev.rowan.cli.HeapCare;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Signals;
+import dev.rowan.net.tls.SelfSignedCertificate.KeyType;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
@@ -15,7 +16,6 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -33,29 +33,30 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Trains the JVM's class cache, which makes later starts faster: runs a server on a temporary
- * store, or a quorum of three members, under a client's load. The launcher runs this once after a
- * build, before the first start of such a server.
+ * Trains the JVM's class cache, which makes later starts and their first minute faster. It runs a
+ * server on a temporary store, or a quorum of three members, through what a restart is in a
+ * cluster: the store is read, and then clients with certificates connect, list, watch and write.
+ * The launcher runs this once after a build.
  *
  * <p>The client is a separate process. In the server's process it would distort the profiles of
  * classes that both use, and fill the cache with its own.
  */
 public final class Warmup {
-  private static final long DEADLINE_SECONDS = 120;
+  private static final long DEADLINE_SECONDS = 300;
   private static final int MEMBERS = 3;
 
   /** Without TLS, then with TLS. */
   private static final String CLIENT_URLS =
       "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0";
 
-  /** Each client creates, reads, changes and deletes this many objects. */
+  /** Each client creates, reads and changes this many objects. */
   private record Load(int clients, int objects) {}
 
   /** Many concurrent clients cause large batches. */
-  private static final Load ALONE = new Load(64, 15);
+  private static final Load ALONE = new Load(32, 30);
 
   /** Appends dominate the cost of a put in a quorum. Few clients cause many small appends. */
-  private static final Load QUORUM = new Load(6, 200);
+  private static final Load QUORUM = new Load(6, 80);
 
   private Warmup() {}
 
@@ -66,9 +67,11 @@ public final class Warmup {
       InitialLogging.claim();
       HeapCare.start();
       commandLine();
+      var certificates = new WarmupCertificates(directory.resolve("tls"));
+      certificates.make();
       switch (args[0]) {
-        case "alone" -> alone(directory);
-        case "quorum" -> quorum(directory);
+        case "alone" -> train(alone(directory, certificates), ALONE, certificates);
+        case "quorum" -> train(quorum(directory, certificates), QUORUM, certificates);
         default -> throw new IllegalArgumentException(args[0]);
       }
     } finally {
@@ -90,55 +93,84 @@ public final class Warmup {
     Signals.handle(List.of("TERM", "INT"), number -> Runtime.getRuntime().halt(number));
   }
 
-  private static void alone(Path directory) throws Exception {
-    ServerConfig config =
-        config(
-            "--data-dir=" + directory.resolve("data"),
-            CLIENT_URLS,
-            "--auto-tls",
-            "--unsafe-no-fsync");
-    Logging.configure(config.log());
-    try (Server server = Server.start(config)) {
-      load(ALONE, List.of(server));
-      handshakes(server, config);
-    }
+  private static List<ServerConfig> alone(Path directory, WarmupCertificates certificates)
+      throws UsageException {
+    List<String> options = new ArrayList<>(certificates.flags("--", KeyType.RSA2048));
+    options.addAll(
+        List.of("--data-dir=" + directory.resolve("data"), CLIENT_URLS, "--unsafe-no-fsync"));
+    return List.of(config(options));
   }
 
-  private static void quorum(Path directory) throws Exception {
+  private static List<ServerConfig> quorum(Path directory, WarmupCertificates certificates)
+      throws IOException, UsageException {
     List<String> peers = new ArrayList<>();
     for (int port : freePorts(MEMBERS)) {
-      peers.add("http://127.0.0.1:" + port);
+      peers.add("https://127.0.0.1:" + port);
     }
     String cluster =
         IntStream.range(0, MEMBERS)
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
             .collect(Collectors.joining(","));
-    List<Server> servers = new ArrayList<>();
     List<ServerConfig> configs = new ArrayList<>();
+    for (int i = 0; i < MEMBERS; i++) {
+      List<String> options = new ArrayList<>(certificates.flags("--", KeyType.RSA2048));
+      options.addAll(certificates.flags("--peer-", i == 0 ? KeyType.P256 : KeyType.RSA2048));
+      options.addAll(
+          List.of(
+              "--name=m" + i,
+              "--data-dir=" + directory.resolve("m" + i),
+              CLIENT_URLS,
+              "--listen-peer-urls=" + peers.get(i),
+              "--initial-cluster=" + cluster));
+      configs.add(config(options));
+    }
+    return configs;
+  }
+
+  /** Fills the store, restarts the servers, and lets the clients come. */
+  private static void train(List<ServerConfig> configs, Load load, WarmupCertificates certificates)
+      throws Exception {
+    Logging.configure(configs.getFirst().log());
+    List<Server> servers = start(configs);
+    try {
+      run(WarmupObjects.class, List.of(servers.getFirst().clientUrls().getFirst().getAuthority()));
+    } finally {
+      stop(servers);
+    }
+    servers = start(configs);
+    try {
+      List<String> arguments =
+          new ArrayList<>(
+              List.of(
+                  Integer.toString(load.clients()),
+                  Integer.toString(load.objects()),
+                  certificates.folder().toString()));
+      for (Server server : servers) {
+        server.clientUrls().forEach(url -> arguments.add(url.getAuthority()));
+      }
+      run(WarmupLoad.class, arguments);
+    } finally {
+      stop(servers);
+    }
+  }
+
+  /** Starts the servers at once, because a member waits for the others. */
+  private static List<Server> start(List<ServerConfig> configs)
+      throws ExecutionException, InterruptedException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Server>> starting = new ArrayList<>();
-      for (int i = 0; i < MEMBERS; i++) {
-        ServerConfig config =
-            config(
-                "--name=m" + i,
-                "--data-dir=" + directory.resolve("m" + i),
-                CLIENT_URLS,
-                "--auto-tls",
-                "--listen-peer-urls=" + peers.get(i),
-                "--initial-cluster=" + cluster);
-        if (i == 0) {
-          Logging.configure(config.log());
-        }
-        configs.add(config);
-        starting.add(threads.submit(() -> Server.start(config)));
-      }
+      configs.forEach(config -> starting.add(threads.submit(() -> Server.start(config))));
+      List<Server> servers = new ArrayList<>();
       for (Future<Server> started : starting) {
         servers.add(started.get());
       }
-      load(QUORUM, servers);
-      handshakes(servers.getFirst(), configs.getFirst());
-    } finally {
-      servers.forEach(Server::close);
+      return servers;
+    }
+  }
+
+  private static void stop(List<Server> servers) {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      servers.forEach(server -> threads.execute(server::close));
     }
   }
 
@@ -156,40 +188,27 @@ public final class Warmup {
     return ports;
   }
 
-  private static ServerConfig config(String... options) throws UsageException {
-    if (!(CommandLine.parse(List.of(options), Map.of(), false) instanceof Invocation.Serve serve)) {
+  private static ServerConfig config(List<String> options) throws UsageException {
+    if (!(CommandLine.parse(options, Map.of(), false) instanceof Invocation.Serve serve)) {
       throw new IllegalStateException("the options do not start a server");
     }
     return serve.config();
   }
 
-  private static void load(Load what, List<Server> servers)
-      throws IOException, InterruptedException {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(Integer.toString(what.clients()), Integer.toString(what.objects())));
-    servers.forEach(server -> arguments.add(server.clientUrls().getFirst().getAuthority()));
-    run(WarmupLoad.class, arguments.toArray(String[]::new));
-  }
-
-  private static void handshakes(Server server, ServerConfig config)
-      throws IOException, InterruptedException {
-    URI secured = server.clientUrls().getLast();
-    Path certificate = Objects.requireNonNull(config.tls()).certFile();
-    run(WarmupCalls.class, secured.getAuthority(), certificate.toString());
-  }
-
-  private static void run(Class<?> client, String... arguments)
+  private static void run(Class<?> client, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command =
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                // Without a configuration, the client would log each frame.
+                "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-cp",
                 System.getProperty("java.class.path"),
                 client.getName()));
-    command.addAll(List.of(arguments));
+    command.addAll(arguments);
     Process process = new ProcessBuilder(command).inheritIO().start();
     if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
       process.destroyForcibly();

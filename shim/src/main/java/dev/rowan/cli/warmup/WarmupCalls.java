@@ -20,16 +20,11 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
-import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import io.grpc.Channel;
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -38,7 +33,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Rare calls that should be fast nevertheless: logins, leases, TLS handshakes and HTTP pages. */
+/** Rare calls that should be fast nevertheless: logins, leases and HTTP pages. */
 final class WarmupCalls {
   /** One round in this many also requests HTTP pages. */
   private static final int PAGE_ROUNDS = 5;
@@ -46,7 +41,6 @@ final class WarmupCalls {
   /** Few, because bcrypt is slow. */
   private static final int LOGINS = 8;
 
-  private static final int HANDSHAKES = 20;
   private static final long DEADLINE_SECONDS = 60;
   private static final String ROOT = "root";
 
@@ -138,16 +132,6 @@ final class WarmupCalls {
     var _ =
         auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token))
             .authDisable(AuthDisableRequest.getDefaultInstance());
-  }
-
-  /** Takes the address of a TLS port and its certificate, and connects repeatedly. */
-  public static void main(String[] args) throws Exception {
-    var trusting = TlsChannelCredentials.newBuilder().trustManager(new File(args[1])).build();
-    for (int round = 0; round < HANDSHAKES; round++) {
-      ManagedChannel channel = Grpc.newChannelBuilder(args[0], trusting).build();
-      var _ = KVGrpc.newBlockingStub(channel).range(RangeRequest.newBuilder().setKey(KEY).build());
-      var _ = channel.shutdownNow().awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
-    }
   }
 
   /** Waits for the first renewal. */

@@ -1,24 +1,31 @@
 package dev.rowan.cli.warmup;
 
+import static dev.rowan.cli.warmup.WarmupObjects.PREFIX;
+import static dev.rowan.cli.warmup.WarmupObjects.PREFIX_END;
+
 import com.google.protobuf.ByteString;
+import dev.rowan.net.tls.SelfSignedCertificate.KeyType;
 import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
-import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
+import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -26,25 +33,28 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The load of {@link Warmup}: first the requests of tools and probes to each server, then many
- * clients with requests like kube-apiserver's, and one watcher of all keys.
+ * The load of {@link Warmup}: what kube-apiservers do when they reconnect. They open many
+ * connections with client certificates, list and watch, and then read and write. The requests of
+ * tools and probes follow.
  */
 public final class WarmupLoad {
-  private static final int CALL_ROUNDS = 100;
-  private static final int GETS = 4;
+  private static final int CONNECTIONS = 60;
+  private static final int WATCHERS = 3;
+  private static final int CALL_ROUNDS = 40;
+  private static final int GETS = 2;
+
+  /** Revisions that the watchers start in the past. */
+  private static final int MISSED = 20;
+
   private static final int PAGE = 100;
   private static final int LIST_ROUNDS = 10;
-  private static final int VALUE_BYTES = 512;
+
   private static final long DEADLINE_SECONDS = 60;
 
   /** A slow machine trains with what it gets done in this time. */
   private static final Duration LOAD_MAX = Duration.ofSeconds(30);
 
-  private static final ByteString PREFIX = ByteString.copyFromUtf8("/warmup/");
-  private static final ByteString PREFIX_END = ByteString.copyFromUtf8("/warmup0");
-
   private final KVGrpc.KVBlockingStub stub;
-  private final ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
 
   private WarmupLoad(ManagedChannel channel) {
     stub = KVGrpc.newBlockingStub(channel);
@@ -55,31 +65,53 @@ public final class WarmupLoad {
   }
 
   /**
-   * Takes the number of clients, the number of objects for each client, and the addresses of
-   * servers over one store. Throws if a response is unexpected.
+   * Takes the number of clients, the number of objects for each client, the folder of the
+   * certificates, and for each server an address without TLS and one with TLS. Throws if a response
+   * is unexpected.
    */
   public static void main(String[] args) throws Exception {
+    var certificates = new WarmupCertificates(Path.of(args[2]));
+    List<ChannelCredentials> credentials =
+        List.of(certificates.client(KeyType.RSA2048), certificates.client(KeyType.P256));
+    int servers = (args.length - 3) / 2;
     List<ManagedChannel> channels = new ArrayList<>();
-    int count = Integer.parseInt(args[0]);
-    int objects = Integer.parseInt(args[1]);
-    for (String target : List.of(args).subList(2, args.length)) {
-      channels.add(Grpc.newChannelBuilder(target, InsecureChannelCredentials.create()).build());
-      WarmupCalls.make(channels.getLast(), target, 1);
+    for (int i = 0; i < CONNECTIONS; i++) {
+      boolean plain = i < servers;
+      String target = args[3 + 2 * (i % servers) + (plain ? 0 : 1)];
+      channels.add(
+          Grpc.newChannelBuilder(
+                  target, plain ? InsecureChannelCredentials.create() : credentials.get(i % 2))
+              .build());
+      check(new WarmupLoad(channels.getLast()).kv().range(page(i)).getKvsCount() > 0);
     }
-    var events = new Semaphore(0);
-    StreamObserver<WatchRequest> watch =
-        WatchGrpc.newStub(channels.getFirst()).watch(new Watched(events));
-    watch.onNext(
-        WatchRequest.newBuilder()
-            .setCreateRequest(
-                WatchCreateRequest.newBuilder()
-                    .setKey(PREFIX)
-                    .setRangeEnd(PREFIX_END)
-                    .setStartRevision(1)
-                    .setPrevKv(true))
-            .build());
+    // Few connections are busy in a cluster. Here half of them have TLS.
+    write(channels.subList(0, 2 * servers), Integer.parseInt(args[0]), Integer.parseInt(args[1]));
+    WarmupCalls.make(channels.getFirst(), args[3], CALL_ROUNDS);
+    WarmupCalls.end(channels.getFirst());
+    channels.forEach(ManagedChannel::shutdownNow);
+  }
+
+  /** Runs the clients, and waits for their events. */
+  private static void write(List<ManagedChannel> channels, int count, int objects)
+      throws ExecutionException, InterruptedException {
     List<WarmupLoad> loads = channels.stream().map(WarmupLoad::new).toList();
-    int changes = 0;
+    var events = new Semaphore(0);
+    long newest = loads.getFirst().list();
+    for (int i = 0; i < WATCHERS; i++) {
+      WatchGrpc.newStub(channels.get(i % channels.size()))
+          .watch(new Watched(events))
+          .onNext(
+              WatchRequest.newBuilder()
+                  .setCreateRequest(
+                      WatchCreateRequest.newBuilder()
+                          .setKey(PREFIX)
+                          .setRangeEnd(PREFIX_END)
+                          .setStartRevision(newest - MISSED + 1)
+                          .setProgressNotify(true)
+                          .setPrevKv(true))
+                  .build());
+    }
+    int changes = MISSED * WarmupObjects.TXN_PUTS;
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Integer>> running = new ArrayList<>();
       for (int client = 0; client < count; client++) {
@@ -91,14 +123,23 @@ public final class WarmupLoad {
         changes += client.get();
       }
     }
-    if (!events.tryAcquire(changes, DEADLINE_SECONDS, TimeUnit.SECONDS)) {
+    if (!events.tryAcquire(WATCHERS * changes, DEADLINE_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException("the server lost events");
     }
-    watch.onCompleted();
-    WarmupCalls.make(channels.getLast(), args[args.length - 1], CALL_ROUNDS);
-    WarmupCalls.end(channels.getLast());
-    for (ManagedChannel channel : channels) {
-      var _ = channel.shutdownNow().awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Lists all objects in pages, and returns their revision. */
+  private long list() {
+    RangeRequest.Builder request = page(0).toBuilder().setKey(PREFIX);
+    while (true) {
+      RangeResponse page = kv().range(request.build());
+      if (request.getRevision() == 0) {
+        request.setRevision(page.getHeader().getRevision());
+      }
+      if (!page.getMore()) {
+        return request.getRevision();
+      }
+      request.setKey(page.getKvsList().getLast().getKey().concat(ByteString.copyFromUtf8("\0")));
     }
   }
 
@@ -108,17 +149,18 @@ public final class WarmupLoad {
     int round = 0;
     for (; round < objects && System.nanoTime() - begun < LOAD_MAX.toNanos(); round++) {
       ByteString key = PREFIX.concat(ByteString.copyFromUtf8(name + round));
-      RequestOp put =
-          RequestOp.newBuilder()
-              .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value))
-              .build();
-      long created = change(key, 0, put);
+      RequestOp put = RequestOp.newBuilder().setRequestPut(WarmupObjects.put(key, round)).build();
+      // Programs other than kube-apiserver write without a transaction.
+      long created =
+          round % 2 == 0
+              ? change(key, 0, put)
+              : kv().put(put.getRequestPut()).getHeader().getRevision();
       for (int get = 0; get < GETS; get++) {
         check(kv().range(RangeRequest.newBuilder().setKey(key).build()).getKvsCount() == 1);
       }
-      long updated = change(key, created, put);
+      long updated = change(key, change(key, created, put), put);
       if (round % LIST_ROUNDS == 0) {
-        check(kv().range(page()).getKvsCount() > 0);
+        check(kv().range(page(round)).getKvsCount() > 0);
       }
       RequestOp delete =
           RequestOp.newBuilder()
@@ -126,11 +168,16 @@ public final class WarmupLoad {
               .build();
       change(key, updated, delete);
     }
-    return round * 3;
+    return round * 4;
   }
 
-  private static RangeRequest page() {
-    return RangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(PREFIX_END).setLimit(PAGE).build();
+  /** A page from a stored object on. */
+  private static RangeRequest page(int first) {
+    return RangeRequest.newBuilder()
+        .setKey(WarmupObjects.stored(first))
+        .setRangeEnd(PREFIX_END)
+        .setLimit(PAGE)
+        .build();
   }
 
   private long change(ByteString key, long seenRevision, RequestOp change) {

@@ -40,7 +40,11 @@ final class FromFiles<T> {
   static <T> FromFiles<T> open(TlsConfig config, List<Path> others, Reader<T> reader)
       throws StartException {
     if (config.selfSigned() != null) {
-      SelfSignedCertificate.make(config.selfSigned(), config.certFile(), config.keyFile());
+      SelfSignedCertificate.make(
+          config.selfSigned(),
+          SelfSignedCertificate.KeyType.P256,
+          config.certFile(),
+          config.keyFile());
     }
     Path authorities = config.clients().trustedCaFile();
     Path revoked = config.clients().crlFile();

@@ -17,6 +17,7 @@ import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * Creates a self-signed certificate and its key as two PEM files. Java has no API for that, so
  * keytool does it, which comes with every JDK.
  */
-final class SelfSignedCertificate {
+public final class SelfSignedCertificate {
   private static final Logger LOG = LoggerFactory.getLogger(SelfSignedCertificate.class);
 
   private static final String ALIAS = "rowan";
@@ -41,6 +42,18 @@ final class SelfSignedCertificate {
   private static final Set<PosixFilePermission> FOLDER_MODE =
       PosixFilePermissions.fromString("rwx------");
 
+  /** A type of key, with keytool's options for it. */
+  public enum KeyType {
+    P256("-keyalg EC -groupname secp256r1"),
+    RSA2048("-keyalg RSA -keysize 2048");
+
+    private final String options;
+
+    KeyType(String options) {
+      this.options = options;
+    }
+  }
+
   private SelfSignedCertificate() {}
 
   /**
@@ -48,7 +61,8 @@ final class SelfSignedCertificate {
    *
    * @throws StartException naming the folder and the cause
    */
-  static void make(TlsConfig.SelfSigned asked, Path certFile, Path keyFile) throws StartException {
+  public static void make(TlsConfig.SelfSigned asked, KeyType type, Path certFile, Path keyFile)
+      throws StartException {
     if (Files.exists(certFile) && Files.exists(keyFile)) {
       return;
     }
@@ -59,7 +73,9 @@ final class SelfSignedCertificate {
       // The folder may be the first one in the data directory, which only its owner may read.
       Files.createDirectories(
           certFile.toAbsolutePath().getParent(), PosixFilePermissions.asFileAttribute(FOLDER_MODE));
-      run(command(asked, store), password);
+      List<String> command = new ArrayList<>(command(asked, store));
+      command.addAll(List.of(type.options.split(" ", -1)));
+      run(command, password);
       try (InputStream in = Files.newInputStream(store)) {
         KeyStore made = KeyStore.getInstance("PKCS12");
         made.load(in, password.toCharArray());
@@ -121,10 +137,6 @@ final class SelfSignedCertificate {
         "-genkeypair",
         "-alias",
         ALIAS,
-        "-keyalg",
-        "EC",
-        "-groupname",
-        "secp256r1",
         "-validity",
         String.valueOf((long) asked.years() * DAYS_OF_YEAR),
         "-dname",

@@ -19,6 +19,7 @@ class SelfSignedCertificateTest {
   private void make() throws StartException {
     SelfSignedCertificate.make(
         new TlsConfig.SelfSigned(1, List.of("localhost")),
+        SelfSignedCertificate.KeyType.P256,
         directory.resolve("cert.pem"),
         directory.resolve("key.pem"));
   }

@@ -1,0 +1,60 @@
+package dev.rowan.cli.warmup;
+
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.net.tls.SelfSignedCertificate;
+import dev.rowan.net.tls.SelfSignedCertificate.KeyType;
+import dev.rowan.net.tls.TlsConfig;
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+
+/** The files of mutual TLS: one certificate with kubeadm's type of key, and one with K3s's. */
+record WarmupCertificates(Path folder) {
+
+  void make() throws StartException, IOException {
+    var asked = new TlsConfig.SelfSigned(1, List.of("127.0.0.1"));
+    Files.createDirectories(folder);
+    Files.createFile(trusted());
+    for (KeyType type : KeyType.values()) {
+      SelfSignedCertificate.make(asked, type, certificate(type), key(type));
+      Files.write(trusted(), Files.readAllBytes(certificate(type)), StandardOpenOption.APPEND);
+    }
+  }
+
+  /**
+   * A server's flags.
+   *
+   * @param prefix {@code --} for clients, or {@code --peer-}
+   */
+  List<String> flags(String prefix, KeyType type) {
+    return List.of(
+        prefix + "cert-file=" + certificate(type),
+        prefix + "key-file=" + key(type),
+        prefix + "trusted-ca-file=" + trusted(),
+        prefix + "client-cert-auth");
+  }
+
+  /** A client of a server that has the RSA key. */
+  ChannelCredentials client(KeyType type) throws IOException {
+    return TlsChannelCredentials.newBuilder()
+        .trustManager(certificate(KeyType.RSA2048).toFile())
+        .keyManager(certificate(type).toFile(), key(type).toFile())
+        .build();
+  }
+
+  private Path trusted() {
+    return folder.resolve("trusted.crt");
+  }
+
+  private Path certificate(KeyType type) {
+    return folder.resolve(type + ".crt");
+  }
+
+  private Path key(KeyType type) {
+    return folder.resolve(type + ".key");
+  }
+}
