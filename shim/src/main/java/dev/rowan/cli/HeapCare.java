@@ -5,6 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -17,6 +18,9 @@ import java.util.function.LongSupplier;
 public final class HeapCare {
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
+  /** The period while the old generation changes. A busy server fills it within seconds. */
+  private static final Duration BUSY_PERIOD = Duration.ofMillis(500);
+
   /** Bytes of growth that don't matter. */
   static final long GROWTH_MIN = 24L << 20;
 
@@ -25,6 +29,8 @@ public final class HeapCare {
 
   /** The least that was in use since a collection was last started. */
   private long leastBytes = Long.MAX_VALUE;
+
+  private long lastBytes;
 
   /**
    * Cares for a heap.
@@ -42,11 +48,10 @@ public final class HeapCare {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("G1 Old Gen") && collectsConcurrently()) {
         HeapCare care = new HeapCare(() -> pool.getUsage().getUsed(), System::gc);
-        var _ =
+        care.repeat(
             Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().name("rowan-collector").daemon().factory())
-                .scheduleWithFixedDelay(
-                    care::check, PERIOD.toSeconds(), PERIOD.toSeconds(), TimeUnit.SECONDS);
+                Thread.ofPlatform().name("rowan-collector").daemon().factory()),
+            PERIOD);
       }
     }
   }
@@ -62,12 +67,20 @@ public final class HeapCare {
             .getValue());
   }
 
-  void check() {
+  private void repeat(ScheduledExecutorService thread, Duration after) {
+    var _ = thread.schedule(() -> repeat(thread, check()), after.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns the time until the next check. */
+  Duration check() {
     long used = usedBytes.getAsLong();
+    boolean changed = used != lastBytes;
+    lastBytes = used;
     leastBytes = Math.min(leastBytes, used);
     if (used - leastBytes > Math.max(GROWTH_MIN, leastBytes / 3)) {
       leastBytes = used;
       collect.run();
     }
+    return changed ? BUSY_PERIOD : PERIOD;
   }
 }

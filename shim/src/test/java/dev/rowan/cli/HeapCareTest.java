@@ -2,6 +2,7 @@ package dev.rowan.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -44,5 +45,13 @@ class HeapCareTest {
     assertThat(collectionsAt(500)).isEqualTo(1);
     assertThat(collectionsAt(660)).isEqualTo(1);
     assertThat(collectionsAt(667)).isEqualTo(2);
+  }
+
+  @Test
+  void aHeapThatChangesIsCheckedSooner() {
+    used.set(10 * MB);
+    Duration busy = care.check();
+
+    assertThat(care.check()).isGreaterThan(busy);
   }
 }
