@@ -131,7 +131,7 @@ public final class Launcher {
     }
 
     /**
-     * Trains the missing class caches, so that no test's server waits for that. The quick tests
+     * Trains the missing class caches, so that no training runs beside a test. The quick tests
      * start too few quorum members to gain from a quorum cache.
      */
     private static void train(Path folder) throws IOException {

@@ -20,7 +20,7 @@ final class Listener implements AutoCloseable {
 
   /** A certificate for the next caller, and that caller's verdict. */
   record Offer(SSLContext context, CompletableFuture<String> verdict) {
-    /** The time counts from here: the first start of a server also trains its class cache. */
+    /** The time counts from here: a server may take long to start. */
     String awaitVerdict() throws Exception {
       return verdict.get(CALL_SECONDS_MAX, TimeUnit.SECONDS);
     }

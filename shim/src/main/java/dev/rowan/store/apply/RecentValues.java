@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,17 +23,25 @@ import org.jspecify.annotations.Nullable;
  * live just long enough for the collector to copy it to the old generation.
  */
 final class RecentValues {
-  /** A chunk that wasn't written for so long makes room. So a quiet store has few chunks. */
+  /** A chunk that wasn't written for so long makes room. So a quiet store never needs many. */
   static final Duration KEPT = Duration.ofSeconds(5);
 
   private static final int CHUNKS_MAX = 128;
 
+  /** The place of a row takes about 80 bytes of heap. So tiny rows count as this size. */
+  private static final int ROW_BYTES_MIN = 256;
+
   private final int chunkBytes;
+  private final long rowsMax;
   private final LongSupplier nanoTime;
 
   // Guarded by this. A position counts all bytes that were ever added.
   private final List<Chunk> chunks = new ArrayList<>();
-  private final Map<Long, Place> places = new LinkedHashMap<>();
+
+  /** Chunks whose rows have left. The collector would free them too late. */
+  private final List<Chunk> spare = new ArrayList<>();
+
+  private final SequencedMap<Long, Place> places = new LinkedHashMap<>();
   private long firstPosition;
   private long endPosition;
   private long hits;
@@ -52,6 +60,7 @@ final class RecentValues {
 
   RecentValues(long bytesMax, LongSupplier nanoTime) {
     this.chunkBytes = Math.toIntExact(bytesMax / CHUNKS_MAX);
+    this.rowsMax = bytesMax / ROW_BYTES_MIN;
     this.nanoTime = nanoTime;
   }
 
@@ -77,21 +86,23 @@ final class RecentValues {
     }
     places.remove(id);
     places.put(id, place);
+    if (places.size() > rowsMax) {
+      places.pollFirstEntry();
+    }
   }
 
   /** Uses the oldest chunk again if its rows have to leave. */
   private void addChunk(long now) {
-    Chunk free = null;
     while (chunks.size() == CHUNKS_MAX
         || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > KEPT.toNanos())) {
-      free = chunks.removeFirst();
+      spare.add(chunks.removeFirst());
       firstPosition += chunkBytes;
     }
     Iterator<Place> oldest = places.values().iterator();
     while (oldest.hasNext() && oldest.next().position < firstPosition) {
       oldest.remove();
     }
-    chunks.add(free == null ? new Chunk(chunkBytes) : free);
+    chunks.add(spare.isEmpty() ? new Chunk(chunkBytes) : spare.removeLast());
   }
 
   @Nullable KeyValue get(long id) {
@@ -133,7 +144,8 @@ final class RecentValues {
     return misses;
   }
 
+  /** The memory of all chunks. */
   synchronized long bytes() {
-    return (long) chunks.size() * chunkBytes;
+    return (long) (chunks.size() + spare.size()) * chunkBytes;
   }
 }

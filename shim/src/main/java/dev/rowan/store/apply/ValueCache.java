@@ -43,6 +43,9 @@ public final class ValueCache {
   /** A row of this size takes the room of several small ones, but is as cheap to read again. */
   private static final int LARGE_BYTES = 4 << 10;
 
+  /** Bytes of recent rows that an event loop or the hub copies for one answer. */
+  private static final int COPIED_BYTES_MAX = 512 << 10;
+
   private final RevisionLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
@@ -118,10 +121,15 @@ public final class ValueCache {
     }
   }
 
-  /** The row if it is in memory. */
+  /** The row if it is in memory. A recent one may have to be copied. */
   public @Nullable KeyValue cached(long id) {
-    KeyValue row = newest.getIfPresent(id);
+    KeyValue row = onHeap(id);
     return row == null ? recent.get(id) : row;
+  }
+
+  /** The row if it is there without a copy. */
+  public @Nullable KeyValue onHeap(long id) {
+    return newest.getIfPresent(id);
   }
 
   /**
@@ -171,11 +179,23 @@ public final class ValueCache {
     return true;
   }
 
-  /** The rows with these ids that are in memory, null for each that is not. */
+  /**
+   * The rows with these ids, for a thread that must not wait. The rest is null from the first row
+   * on that isn't in memory, or that would be one copy too many.
+   */
   public @Nullable KeyValue[] cached(long[] ids) {
     @Nullable KeyValue[] found = new KeyValue[ids.length];
+    long copiedBytes = 0;
     for (int i = 0; i < ids.length; i++) {
-      found[i] = cached(ids[i]);
+      KeyValue row = onHeap(ids[i]);
+      if (row == null) {
+        row = copiedBytes < COPIED_BYTES_MAX ? recent.get(ids[i]) : null;
+        if (row == null) {
+          break;
+        }
+        copiedBytes += weight(row);
+      }
+      found[i] = row;
     }
     return found;
   }

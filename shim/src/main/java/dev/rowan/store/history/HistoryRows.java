@@ -50,7 +50,7 @@ final class HistoryRows {
   List<@Nullable BareRow> bare(long[] ids) throws LogException {
     @Nullable BareRow[] found = new BareRow[ids.length];
     for (int i = 0; i < ids.length; i++) {
-      KeyValue kv = values.cached(ids[i]);
+      KeyValue kv = values.onHeap(ids[i]);
       if (kv != null) {
         found[i] = bare(ids[i], kv);
       }

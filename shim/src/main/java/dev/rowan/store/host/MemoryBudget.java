@@ -3,7 +3,7 @@ package dev.rowan.store.host;
 /**
  * The bytes of heap that one store may use, besides its key index.
  *
- * @param cacheBytes values in memory
+ * @param cacheBytes values in memory. A quarter of them lies outside the heap
  * @param queueBytes writes that wait for a commit. As many bytes of events may wait for watchers
  * @param responseBytes all responses that are being made
  * @param manifestBytes the objects of all manifests that clients are reading

@@ -80,12 +80,23 @@ class RecentValuesTest {
   }
 
   @Test
-  void quietStoreGivesItsChunksUp() {
-    put(1, 10_000);
-    nanos.addAndGet(RecentValues.KEPT.toNanos() + 1);
-    KeyValue last = put(2, 200);
+  void burstsUseTheSameChunks() {
+    for (long id = 1; id <= 10; id++) {
+      KeyValue last = put(id, 4_000);
+      assertThat(recent.get(id)).isEqualTo(last);
+      nanos.addAndGet(RecentValues.KEPT.toNanos() + 1);
+    }
 
-    assertThat(recent.bytes()).isLessThan(500);
-    assertThat(recent.get(2)).isEqualTo(last);
+    assertThat(recent.bytes()).isLessThan(5_000);
+  }
+
+  @Test
+  void tinyRowsAreLimitedByTheirNumber() {
+    for (long id = 1; id <= 100; id++) {
+      put(id, 0);
+    }
+
+    assertThat(recent.get(36)).isNull();
+    assertThat(recent.get(37)).isNotNull();
   }
 }

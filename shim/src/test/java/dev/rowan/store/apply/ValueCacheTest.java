@@ -146,4 +146,14 @@ class ValueCacheTest {
 
     assertThat(small).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
   }
+
+  @Test
+  void threadThatMustNotWaitCopiesLittle() {
+    values = new ValueCache(log, 16 << 20);
+    long[] ids = {put(1, 0, 600 << 10), put(2, 0, 600 << 10)};
+
+    assertThat(values.cached(ids)[0]).isNotNull();
+    assertThat(values.cached(ids)[1]).isNull();
+    assertThat(values.cached(ids[1])).isNotNull();
+  }
 }
