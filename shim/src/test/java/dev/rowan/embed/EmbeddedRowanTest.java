@@ -49,6 +49,9 @@ final class EmbeddedRowanTest {
     assertThat(threads())
         .filteredOn(thread -> !before.contains(thread))
         .allMatch(Thread::isDaemon)
+        // The JDK's own, such as the one that waits for keytool. An earlier test may have started
+        // them.
+        .filteredOn(thread -> !thread.getClass().getSimpleName().equals("InnocuousThread"))
         .extracting(Thread::getName)
         .allMatch(name -> name.matches("(ForkJoinPool|VirtualThread|Keep-Alive|timer\\d).*"));
   }
