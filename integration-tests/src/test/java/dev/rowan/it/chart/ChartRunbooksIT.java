@@ -7,8 +7,7 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import dev.rowan.harness.Exec;
 import dev.rowan.it.Client;
-import dev.rowan.it.GoBinaries;
-import dev.rowan.it.GoProgram;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -161,16 +160,12 @@ final class ChartRunbooksIT {
   private String shell(String command, Path directory) {
     ProcessBuilder shell =
         new ProcessBuilder("sh", "-c", pods.withLocalHosts(command)).directory(directory.toFile());
-    String programs =
-        GoBinaries.path(GoProgram.ETCDCTL).getParent() + ":" + Launcher.script().getParent();
+    String programs = String.valueOf(Launcher.script().getParent());
     shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
     shell
         .environment()
         .put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + pods.servers().get(forwarded).port());
-    // The machine of the tests is busy.
-    shell.environment().put("ETCDCTL_COMMAND_TIMEOUT", "30s");
-    shell.environment().put("ETCDCTL_DIAL_TIMEOUT", "30s");
-    return Exec.output(shell);
+    return Exec.output(Etcdctl.prepare(shell));
   }
 
   /** Asserts that the quorum has three started members, and that each has all keys and adds one. */

@@ -1,6 +1,7 @@
 package dev.rowan.it.clients;
 
 import dev.rowan.harness.Exec;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;
@@ -24,6 +25,7 @@ public record Program(int status, String output) {
     List<String> command = new ArrayList<>();
     command.add(GoBinaries.path(program).toString());
     command.addAll(arguments);
-    return new ProcessBuilder(command);
+    ProcessBuilder builder = new ProcessBuilder(command);
+    return program == GoProgram.ETCDCTL ? Etcdctl.prepare(builder) : builder;
   }
 }

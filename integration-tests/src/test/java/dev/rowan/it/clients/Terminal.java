@@ -1,7 +1,6 @@
 package dev.rowan.it.clients;
 
-import dev.rowan.it.GoBinaries;
-import dev.rowan.it.GoProgram;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.Server;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -64,10 +63,8 @@ final class Terminal {
   private Process start(String command) throws IOException {
     String own = ID.matcher(command).replaceAll(id -> ids.getOrDefault(id.group(), id.group()));
     ProcessBuilder shell = new ProcessBuilder("sh", "-c", own).redirectErrorStream(true);
-    String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
-    shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
     shell.environment().put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + server.port());
-    return shell.start();
+    return Etcdctl.prepare(shell).start();
   }
 
   private static CompletableFuture<Process> kill(Process late) {

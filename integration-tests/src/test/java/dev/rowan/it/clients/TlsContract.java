@@ -26,10 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** etcdctl over TLS and over unix sockets: who is let in is the same with etcd and with Rowan. */
 abstract class TlsContract {
-  /** For what is to succeed: far more than a call takes on a busy machine. */
-  private static final List<String> PATIENT =
-      List.of("--dial-timeout=30s", "--command-timeout=30s");
-
   /** For what is to be rejected: etcdctl tries again until its time is over. */
   private static final List<String> IMPATIENT =
       List.of("--dial-timeout=2s", "--command-timeout=3s");
@@ -272,7 +268,7 @@ abstract class TlsContract {
   }
 
   private static Program etcdctl(String endpoint, String... arguments) {
-    return run(PATIENT, endpoint, arguments);
+    return run(List.of(), endpoint, arguments);
   }
 
   private static Program run(List<String> limits, String endpoint, String... arguments) {

@@ -62,11 +62,7 @@ class RemoteConsoleIT {
             "--cert=" + user.get(0),
             "--key=" + user.get(1));
     List<String> put =
-        Stream.concat(
-                access.stream(),
-                Stream.of(
-                    "--dial-timeout=30s", "--command-timeout=30s", "put", "greeting", "hello"))
-            .toList();
+        Stream.concat(access.stream(), Stream.of("put", "greeting", "hello")).toList();
     assertThat(Program.run(GoProgram.ETCDCTL, "", put).status()).isZero();
     console = Rowan.command(Stream.concat(Stream.of("console"), access.stream()).toList());
     await().atMost(Duration.ofMinutes(1)).until(() -> ADDRESS.matcher(console.log()).find());

@@ -136,13 +136,7 @@ final class ReverseProxyIT {
   }
 
   private Program etcdctl(String... arguments) {
-    List<String> all =
-        new ArrayList<>(
-            List.of(
-                "--endpoints=" + url,
-                "--cacert=" + root,
-                "--dial-timeout=1m",
-                "--command-timeout=1m"));
+    List<String> all = new ArrayList<>(List.of("--endpoints=" + url, "--cacert=" + root));
     all.addAll(List.of(arguments));
     return Program.run(GoProgram.ETCDCTL, "", all);
   }

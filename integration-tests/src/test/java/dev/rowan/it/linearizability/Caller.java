@@ -83,6 +83,13 @@ final class Caller implements AutoCloseable {
     }
   }
 
+  /** Pauses if the server is down. An immediate retry would take CPU from the starting servers. */
+  static void backOffIfDown(Status status) {
+    if (status.getCause() instanceof ConnectException) {
+      LockSupport.parkNanos(BACKOFF.toNanos());
+    }
+  }
+
   /**
    * Records a failed call, unless it gives no information. It skips unsent requests, requests that
    * a learner rejected, and reads without a response. If the log contains such a write, the check
@@ -93,11 +100,7 @@ final class Caller implements AutoCloseable {
     Outcome outcome = outcome(status);
     boolean unsent =
         status.getCause() instanceof ConnectException || Responses.isLearnerRejection(status);
-    if (status.getCause() instanceof ConnectException) {
-      // The server is down. An immediate retry would take CPU from the starting servers and from
-      // the proxies between them.
-      LockSupport.parkNanos(BACKOFF.toNanos());
-    }
+    backOffIfDown(status);
     boolean unread = request instanceof RangeRequest && outcome instanceof Unknown;
     if (!unsent && !unread) {
       journal.add(

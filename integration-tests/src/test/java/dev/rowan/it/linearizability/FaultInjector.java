@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
@@ -29,6 +30,12 @@ final class FaultInjector {
   private final Subject subject;
   private final SplittableRandom random;
   private final CountDownLatch firstRoundDone = new CountDownLatch(1);
+
+  /** The time in which faults began or ended, without the one that does so now. */
+  private long changingNanos;
+
+  /** Since when a fault begins or ends; empty between such changes. */
+  private OptionalLong changeNanos = OptionalLong.empty();
 
   FaultInjector(Subject subject, SplittableRandom random) {
     this.subject = subject;
@@ -67,14 +74,36 @@ final class FaultInjector {
   private void inject(Fault fault, long holdMillis, CountDownLatch stop)
       throws InterruptedException {
     System.out.println(fault.name() + " for " + holdMillis + " ms");
-    fault.begin().run();
+    change(fault.begin());
     try {
       awaitResponses(fault.unaffected().get(), "during " + fault.name(), stop);
       var _ = stop.await(holdMillis, TimeUnit.MILLISECONDS);
     } finally {
-      fault.end().run();
+      change(fault.end());
     }
     awaitResponses(subject.instances(), "after " + fault.name(), stop);
+  }
+
+  private void change(Runnable change) {
+    synchronized (this) {
+      changeNanos = OptionalLong.of(System.nanoTime());
+    }
+    try {
+      change.run();
+    } finally {
+      synchronized (this) {
+        changingNanos += System.nanoTime() - changeNanos.orElseThrow();
+        changeNanos = OptionalLong.empty();
+      }
+    }
+  }
+
+  /**
+   * A clock that stands still while a fault begins or ends. Restarting all members twice takes
+   * minutes on a busy machine, and nothing is served meanwhile. Any thread.
+   */
+  synchronized long nanoTime() {
+    return changeNanos.orElseGet(System::nanoTime) - changingNanos;
   }
 
   private static void awaitResponses(List<Instance> instances, String when, CountDownLatch stop) {

@@ -8,6 +8,7 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Holds one lease after another, each with one key. Renews the lease at random instances for a
@@ -36,16 +38,21 @@ final class LeaseHolder implements AutoCloseable {
   private final List<Client> clients;
   private final SplittableRandom random;
   private final long firstId;
+  private final LongSupplier expiryClock;
   private final List<String> findings = new ArrayList<>();
   private int expired;
   private int renewed;
+  private Status lastCall = Status.OK;
 
   /**
    * Creates a client without a lease.
    *
    * @param firstId the id of the first lease; later ids count up
+   * @param expiryClock the nanoseconds by which an expiry times out
    */
-  LeaseHolder(List<Instance> instances, SplittableRandom random, long firstId) {
+  LeaseHolder(
+      List<Instance> instances, SplittableRandom random, long firstId, LongSupplier expiryClock) {
+    this.expiryClock = expiryClock;
     this.instances = instances;
     this.clients = instances.stream().map(Instance::client).toList();
     this.random = random;
@@ -116,7 +123,7 @@ final class LeaseHolder implements AutoCloseable {
   private void renewThenAwaitExpiry(Lease lease, long firstEndNanos) {
     long endNanos = firstEndNanos;
     int renewals = random.nextInt(RENEWALS_MAX);
-    long deadline = System.nanoTime() + EXPIRY_MAX.toNanos();
+    long deadline = expiryClock.getAsLong() + EXPIRY_MAX.toNanos();
     while (keyExists(lease)) {
       if (renewals > 0 && random.nextInt(3) == 0) {
         long sentNanos = System.nanoTime();
@@ -124,8 +131,8 @@ final class LeaseHolder implements AutoCloseable {
           endNanos = lease.endNanos(sentNanos);
         }
         renewals--;
-      } else if (System.nanoTime() - deadline > 0) {
-        findings.add(lease + " did not expire");
+      } else if (expiryClock.getAsLong() - deadline > 0) {
+        findings.add(lease + " did not expire; the last call: " + lastCall);
         return;
       }
     }
@@ -180,8 +187,11 @@ final class LeaseHolder implements AutoCloseable {
     try {
       R result = request.apply(clients.get(which));
       instances.get(which).countResponse();
+      lastCall = Status.OK;
       return Optional.of(result);
     } catch (StatusRuntimeException e) {
+      lastCall = e.getStatus();
+      Caller.backOffIfDown(lastCall);
       return Optional.empty();
     }
   }

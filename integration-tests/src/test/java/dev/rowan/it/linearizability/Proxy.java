@@ -64,7 +64,7 @@ final class Proxy implements AutoCloseable {
       ServerSocket listener =
           new ServerSocket(Ports.free(), BACKLOG, InetAddress.getLoopbackAddress());
       Proxy proxy = new Proxy(target, listener, routes);
-      Thread.ofVirtual().name("proxy").start(proxy::accept);
+      start(proxy::accept);
       return proxy;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -108,13 +108,18 @@ final class Proxy implements AutoCloseable {
     links.forEach(Link::cut);
   }
 
+  /** Virtual threads would wait for as long as the test's clients spin on a server that is down. */
+  private static void start(Runnable work) {
+    Thread.ofPlatform().daemon().name("proxy").start(work);
+  }
+
   private void accept() {
     try {
       while (true) {
         Socket client = listener.accept();
         Link link = new Link(client, new Socket());
         links.add(link);
-        Thread.ofVirtual().name("proxy").start(() -> serve(link));
+        start(() -> serve(link));
       }
     } catch (IOException e) {
       close();
@@ -136,9 +141,7 @@ final class Proxy implements AutoCloseable {
       disconnect(link);
       return;
     }
-    Thread.ofVirtual()
-        .name("proxy")
-        .start(() -> pump(link, link.server, link.client, route.responses));
+    start(() -> pump(link, link.server, link.client, route.responses));
     pump(link, link.client, link.server, route.requests);
   }
 

@@ -43,15 +43,16 @@ final class QuorumLeaseIT {
       throws InterruptedException, ExecutionException {
     List<LeaseHolder> holders = new ArrayList<>();
     CountDownLatch stop = new CountDownLatch(1);
+    FaultInjector injector = new FaultInjector(subject, random.split());
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> running = new ArrayList<>();
       for (int i = 0; i < HOLDERS; i++) {
         LeaseHolder holder =
-            new LeaseHolder(subject.instances(), random.split(), 1 + i * 1_000_000L);
+            new LeaseHolder(
+                subject.instances(), random.split(), 1 + i * 1_000_000L, injector::nanoTime);
         holders.add(holder);
         running.add(threads.submit(() -> holder.run(stop)));
       }
-      FaultInjector injector = new FaultInjector(subject, random.split());
       Future<Integer> faultCount = threads.submit(() -> injector.run(stop));
       try {
         faultCount.get(time.toMillis(), TimeUnit.MILLISECONDS);

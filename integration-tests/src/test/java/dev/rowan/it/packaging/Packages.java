@@ -87,7 +87,11 @@ final class Packages {
     return run(
         where,
         Stream.concat(
-                Stream.of(GoBinaries.path(GoProgram.ETCDCTL).toString(), "--endpoints=" + endpoint),
+                Stream.of(
+                    GoBinaries.path(GoProgram.ETCDCTL).toString(),
+                    "--endpoints=" + endpoint,
+                    "--dial-timeout=30s",
+                    "--command-timeout=30s"),
                 Stream.of(arguments))
             .toList());
   }

@@ -13,7 +13,6 @@ import dev.rowan.it.clients.Program;
 import dev.rowan.net.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -103,9 +102,7 @@ final class KubeadmPageIT {
   }
 
   private static String etcdctl(String... arguments) {
-    List<String> all = new ArrayList<>(List.of("--dial-timeout=1m", "--command-timeout=1m"));
-    all.addAll(List.of(arguments));
-    Program done = Program.run(GoProgram.ETCDCTL, "", all);
+    Program done = Program.run(GoProgram.ETCDCTL, "", List.of(arguments));
     assertThat(done.status()).as(done.output()).isZero();
     return done.output();
   }

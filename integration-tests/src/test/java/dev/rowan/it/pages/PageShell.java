@@ -3,6 +3,7 @@ package dev.rowan.it.pages;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Launcher;
@@ -64,10 +65,9 @@ final class PageShell implements AutoCloseable {
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());
-    String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
-    assertThat(GoBinaries.path(GoProgram.ETCDUTL)).hasParent(Path.of(programs));
-    Map<String, String> environment = builder.environment();
-    environment.merge("PATH", programs, (path, first) -> first + ":" + path);
+    assertThat(GoBinaries.path(GoProgram.ETCDUTL))
+        .hasParent(GoBinaries.path(GoProgram.ETCDCTL).getParent());
+    Map<String, String> environment = Etcdctl.prepare(builder).environment();
     environment.put("ETCDCTL_ENDPOINTS", clients);
     // What ./rowan serves without flags.
     environment.put("ETCD_LISTEN_CLIENT_URLS", "http://" + clients);

@@ -5,8 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Exec;
-import dev.rowan.it.GoBinaries;
-import dev.rowan.it.GoProgram;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.Server;
 import dev.rowan.it.runbooks.Runbooks.Row;
 import java.io.IOException;
@@ -141,13 +140,8 @@ final class Operator {
   /** Runs a command that must succeed, with etcdctl pointed at the members that run. */
   String shell(String command) {
     ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(folder.toFile());
-    String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
-    shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
     shell.environment().put("ETCDCTL_ENDPOINTS", endpoints());
-    // The machine of the tests is busy.
-    shell.environment().put("ETCDCTL_COMMAND_TIMEOUT", "30s");
-    shell.environment().put("ETCDCTL_DIAL_TIMEOUT", "30s");
-    return Exec.output(shell);
+    return Exec.output(Etcdctl.prepare(shell));
   }
 
   private String endpoints() {

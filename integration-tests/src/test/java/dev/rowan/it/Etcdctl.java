@@ -1,0 +1,31 @@
+package dev.rowan.it;
+
+import java.util.Map;
+
+/** Prepares commands that run etcdctl, directly or in a shell. */
+public final class Etcdctl {
+  private static final String PATIENCE = "30s";
+
+  private static final Map<String, String> TIMEOUTS =
+      Map.of(
+          "--command-timeout", "ETCDCTL_COMMAND_TIMEOUT", "--dial-timeout", "ETCDCTL_DIAL_TIMEOUT");
+
+  private Etcdctl() {}
+
+  /**
+   * Puts etcdctl on the command's path, and lengthens the timeouts that the command doesn't set.
+   * The defaults are 2 and 5 seconds, which a busy machine of the tests exceeds.
+   */
+  public static ProcessBuilder prepare(ProcessBuilder command) {
+    Map<String, String> environment = command.environment();
+    String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
+    environment.merge("PATH", programs, (path, first) -> first + ":" + path);
+    TIMEOUTS.forEach((flag, variable) -> {
+      // etcdctl rejects a setting that is both a flag and a variable.
+      if (command.command().stream().noneMatch(word -> word.contains(flag))) {
+        environment.put(variable, PATIENCE);
+      }
+    });
+    return command;
+  }
+}
