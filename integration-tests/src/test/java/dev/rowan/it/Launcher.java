@@ -64,6 +64,24 @@ public final class Launcher {
     return Files.copy(Once.SCRIPT, folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
+  /**
+   * Copies the script and the build to another folder, without class caches. Returns the script.
+   */
+  public static Path untrained(Path folder) throws IOException {
+    Path root = DIST.resolve("../../..").normalize();
+    Path copy = Files.createDirectories(folder.resolve("shim/target/dist"));
+    for (String file : List.of("rowan.jar", "launch.sh", "jvm.options")) {
+      Files.copy(DIST.resolve(file), copy.resolve(file));
+    }
+    Files.createSymbolicLink(copy.resolve("lib"), DIST.resolve("lib"));
+    Files.createSymbolicLink(copy.resolve("native"), DIST.resolve("native"));
+    Path settings = Files.createDirectory(folder.resolve(".mvn"));
+    Files.copy(root.resolve(".mvn/jdk.sh"), settings.resolve("jdk.sh"));
+    Files.createFile(copy.resolve("built"));
+    return Files.copy(
+        root.resolve("rowan"), folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
+  }
+
   /** The command that starts Rowan with additional JVM flags. */
   public static List<String> command(List<String> jvm, List<String> arguments) {
     List<String> command = new ArrayList<>();
@@ -113,20 +131,8 @@ public final class Launcher {
     }
 
     private static void fill(Path folder) throws IOException {
-      Path root = DIST.resolve("../../..").normalize();
       Path filling = Files.createTempDirectory(FOLDERS, "filling");
-      Path copy = Files.createDirectories(filling.resolve("shim/target/dist"));
-      Files.copy(DIST.resolve("rowan.jar"), copy.resolve("rowan.jar"));
-      for (String file : List.of("launch.sh", "jvm.options")) {
-        Files.copy(DIST.resolve(file), copy.resolve(file));
-      }
-      Files.createSymbolicLink(copy.resolve("lib"), DIST.resolve("lib"));
-      Files.createSymbolicLink(copy.resolve("native"), DIST.resolve("native"));
-      Path settings = Files.createDirectory(filling.resolve(".mvn"));
-      Files.copy(root.resolve(".mvn/jdk.sh"), settings.resolve("jdk.sh"));
-      Files.createFile(copy.resolve("built"));
-      Files.copy(
-          root.resolve("rowan"), filling.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
+      untrained(filling);
       Files.move(filling, folder, StandardCopyOption.ATOMIC_MOVE);
     }
 

@@ -1,7 +1,9 @@
 package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Exec;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
@@ -42,6 +44,42 @@ final class StartIT {
           .contains("process " + server.process().pid() + " runs from it", "rowan Version")
           .doesNotContain("rowan: building");
     }
+  }
+
+  @Test
+  void noStartWaitsForATrainingAndTheNextRepeatsAFailedOne(@TempDir Path folder)
+      throws IOException {
+    Path script = Launcher.untrained(folder);
+    Path lock = folder.resolve(".mvn/building");
+    try (Server _ = Launcher.start(script)) {
+      assertThat(help(script)).doesNotContain("rowan: ");
+      assertThat(lock).as("the training that goes on").exists();
+    } finally {
+      killTraining(lock);
+    }
+
+    try {
+      assertThat(help(script)).contains("the last training did not finish");
+      assertThat(lock).as("the next training").exists();
+    } finally {
+      killTraining(lock);
+    }
+  }
+
+  private static String help(Path script) {
+    return Exec.output(script.toString(), "--help");
+  }
+
+  private static void killTraining(Path lock) throws IOException {
+    long shell = Long.parseLong(Files.readString(lock.resolve("pid")).strip());
+    await()
+        .until(() -> {
+          ProcessHandle.of(shell).stream()
+              .flatMap(ProcessHandle::descendants)
+              .filter(child -> child.info().command().orElse("").endsWith("/java"))
+              .forEach(ProcessHandle::destroyForcibly);
+          return !Files.exists(lock);
+        });
   }
 
   /** The shell makes the name, because this JVM may lack a locale itself. */
