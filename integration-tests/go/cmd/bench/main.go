@@ -1,6 +1,6 @@
 // Command bench compares Rowan with etcd and kine on this machine and prints a Markdown table. It starts one server at a
-// time, drives each with the same requests from load, and stops it before the next. Any failed operation ends the run
-// with exit status 1. integration-tests/benchmarks/run builds what it needs and starts it.
+// time, drives each with the same requests from load, and stops it before the next. A failed operation of Rowan
+// or etcd ends the run with exit status 1. integration-tests/benchmarks/run builds what it needs and starts it.
 package main
 
 import (
@@ -129,14 +129,22 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	results := results{}
+	figures, failures := results{}, ""
 	for round := range *rounds {
 		for _, s := range selected {
 			fmt.Fprintf(os.Stderr, "bench: round %d of %d, %s\n", round+1, *rounds, s.name)
-			if err := measure(s, size, results); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
+			for _, part := range []func(system, sizes, results) error{measureRequests, measureManyKeys} {
+				err := part(s, size, figures)
+				if err != nil && !isKine(s) {
+					return fmt.Errorf("%s: %w", s.name, err)
+				}
+				if err != nil {
+					// kine rejects writes when it is overloaded. That is a result, and the others' figures stay.
+					fmt.Fprintf(os.Stderr, "bench: %s: %v\n", s.name, err)
+					failures += fmt.Sprintf("\n%s failed in round %d, so some of its figures are missing.\n", s.name, round+1)
+				}
 			}
 		}
 	}
-	return report(table(selected, size, results))
+	return report(table(selected, size, figures) + failures)
 }

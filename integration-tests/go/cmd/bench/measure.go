@@ -40,14 +40,6 @@ const warmSeconds = 12
 // loadSeconds is the same for what is measured.
 const loadSeconds = 60
 
-// measure does one round with one system: small keys in a first store, many in a second.
-func measure(s system, size sizes, r results) error {
-	if err := measureRequests(s, size, r); err != nil {
-		return err
-	}
-	return measureManyKeys(s, size, r)
-}
-
 func measureRequests(s system, size sizes, r results) error {
 	i, ready, err := open(s)
 	if err != nil {
