@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,39 +48,50 @@ final class StartIT {
   }
 
   @Test
-  void noStartWaitsForATrainingAndTheNextRepeatsAFailedOne(@TempDir Path folder)
+  void noStartWaitsForATrainingAndTheNextRepeatsAKilledOne(@TempDir Path folder)
       throws IOException {
     Path script = Launcher.untrained(folder);
     Path lock = folder.resolve(".mvn/building");
-    try (Server _ = Launcher.start(script)) {
-      assertThat(help(script)).doesNotContain("rowan: ");
-      assertThat(lock).as("the training that goes on").exists();
+    assertThat(Exec.output(script.toString(), "--help")).doesNotContain("rowan: ");
+    assertThat(lock).doesNotExist();
+
+    try (Server server = Launcher.start(script)) {
+      assertThat(server.process().log()).contains("process " + trainer(lock).pid() + " prepares");
+      assertThat(startWithAWrongFlag(script)).doesNotContain("waiting for", "prepares");
     } finally {
-      killTraining(lock);
+      endTraining(lock);
     }
 
     try {
-      assertThat(help(script)).contains("the last training did not finish");
-      assertThat(lock).as("the next training").exists();
+      assertThat(startWithAWrongFlag(script)).contains("last training did not finish", "prepares");
     } finally {
-      killTraining(lock);
+      endTraining(lock);
     }
   }
 
-  private static String help(Path script) {
-    return Exec.output(script.toString(), "--help");
+  private static String startWithAWrongFlag(Path script) {
+    return Exec.run(script.toString(), "--wrong").output();
   }
 
-  private static void killTraining(Path lock) throws IOException {
-    long shell = Long.parseLong(Files.readString(lock.resolve("pid")).strip());
-    await()
-        .until(() -> {
-          ProcessHandle.of(shell).stream()
-              .flatMap(ProcessHandle::descendants)
-              .filter(child -> child.info().command().orElse("").endsWith("/java"))
-              .forEach(ProcessHandle::destroyForcibly);
-          return !Files.exists(lock);
-        });
+  private static ProcessHandle trainer(Path lock) throws IOException {
+    long pid = Long.parseLong(Files.readString(lock.resolve("pid")).strip());
+    return ProcessHandle.of(pid).orElseThrow();
+  }
+
+  /** Signals only the process that the script named. Its JVM must end too. */
+  private static void endTraining(Path lock) throws IOException {
+    ProcessHandle trainer = trainer(lock);
+    ProcessHandle jvm =
+        await()
+            .until(() -> trainer.children().filter(StartIT::isJvm).findAny(), Optional::isPresent)
+            .orElseThrow();
+    trainer.destroy();
+    await().until(() -> !Files.exists(lock) && !isJvm(jvm));
+  }
+
+  /** False for a process that has ended, even if nobody has waited for it yet. */
+  private static boolean isJvm(ProcessHandle process) {
+    return process.info().command().orElse("").endsWith("/bin/java");
   }
 
   /** The shell makes the name, because this JVM may lack a locale itself. */
