@@ -261,9 +261,15 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     if (!(cause.getCause() instanceof SSLHandshakeException)) {
       LOG.atWarn()
           .addKeyValue("connection", context.channel())
-          .addKeyValue("error", cause.toString())
+          .addKeyValue("error", rootOf(cause).toString())
           .log("a connection from another member failed");
     }
     var _ = context.close();
+  }
+
+  /** The JDK reports a caller that gives up its handshake as an "Unexpected exception". */
+  private static Throwable rootOf(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    return cause == null ? thrown : rootOf(cause);
   }
 }

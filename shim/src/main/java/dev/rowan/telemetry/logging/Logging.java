@@ -38,16 +38,16 @@ public final class Logging {
           "org.mariadb",
           "org.postgresql");
 
-  /**
-   * Loggers whose warnings any client can cause, or that repeat others. The first logs a stack
-   * trace for each message that is too large. The second warns of each connection to a unix socket,
-   * because gRPC sets a TCP option on it. The third warns of each lost database connection; Rowan
-   * logs the outage itself.
-   */
+  /** Loggers whose warnings any client can cause, or that repeat others. */
   private static final List<String> LOUD =
       List.of(
+          // A stack trace for each message that is too large.
           "io.grpc.netty.NettyServerStream",
+          // A stack trace for each client that leaves while responses wait for it.
+          "io.grpc.netty.NettyServerHandler",
+          // Each connection to a unix socket, because gRPC sets a TCP option on it.
           "io.netty.bootstrap.ServerBootstrap",
+          // Each lost database connection. Rowan logs the outage itself.
           "com.zaxxer.hikari");
 
   private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
