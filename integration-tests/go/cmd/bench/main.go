@@ -8,6 +8,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -56,7 +58,7 @@ func main() {
 		}
 		return
 	}
-	if *bin == "" || *postgres == "" || *work == "" || *rounds < 1 || flag.NArg() > 0 {
+	if *bin == "" || *postgres == "" || *work == "" {
 		fmt.Fprintln(os.Stderr, "bench: -bin, -postgres and -work are needed; start it with integration-tests/benchmarks/run")
 		os.Exit(2)
 	}
@@ -66,7 +68,29 @@ func main() {
 	}
 }
 
-func run() error {
+// modes are the flags that each choose what is measured.
+var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances"}
+
+// checkFlags finds wrong flags before a measurement that may take an hour.
+func checkFlags() error {
+	var chosen []string
+	flag.Visit(func(f *flag.Flag) {
+		if slices.Contains(modes, f.Name) {
+			chosen = append(chosen, "-"+f.Name)
+		}
+	})
+	if len(chosen) > 1 {
+		return fmt.Errorf("%s are different modes; run one at a time", strings.Join(chosen, " and "))
+	}
+	if flag.NArg() > 0 {
+		return fmt.Errorf("%q is no flag; separate the values of a list with commas", flag.Arg(0))
+	}
+	if *rounds < 1 {
+		return errors.New("-rounds must be positive")
+	}
+	if _, err := os.Stat(filepath.Dir(*out)); err != nil {
+		return fmt.Errorf("-out needs a folder that exists: %w", err)
+	}
 	if *limit > 0 && *minutes < 1 {
 		return errors.New("-memory needs -soak")
 	}
@@ -83,6 +107,13 @@ func run() error {
 		if _, err := os.Stat(launcher(*earlier)); err != nil {
 			return fmt.Errorf("-before needs a checkout of Rowan: %w", err)
 		}
+	}
+	return nil
+}
+
+func run() error {
+	if err := checkFlags(); err != nil {
+		return err
 	}
 	size := unlessQuick(full, small)
 	if *secure {

@@ -120,6 +120,9 @@ func choose[T fmt.Stringer](all []T, defaults ...string) ([]T, error) {
 		wanted = strings.Split(*only, ",")
 	}
 	for _, name := range wanted {
+		if strings.HasPrefix(name, "before-") && *earlier == "" {
+			return nil, fmt.Errorf("-only: %s needs -before", name)
+		}
 		if !slices.Contains(known, name) {
 			return nil, fmt.Errorf("-only: unknown system %q; this mode has %s", name, strings.Join(known, ", "))
 		}
