@@ -4,8 +4,6 @@ import java.util.Map;
 
 /** Prepares commands that run etcdctl, directly or in a shell. */
 public final class Etcdctl {
-  private static final String PATIENCE = "30s";
-
   private static final Map<String, String> TIMEOUTS =
       Map.of(
           "--command-timeout", "ETCDCTL_COMMAND_TIMEOUT", "--dial-timeout", "ETCDCTL_DIAL_TIMEOUT");
@@ -20,10 +18,12 @@ public final class Etcdctl {
     Map<String, String> environment = command.environment();
     String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     environment.merge("PATH", programs, (path, first) -> first + ":" + path);
+    // A snapshot has no timeout by default, and may be large.
+    String patience = command.command().contains("snapshot") ? "10m" : "30s";
     TIMEOUTS.forEach((flag, variable) -> {
       // etcdctl rejects a setting that is both a flag and a variable.
       if (command.command().stream().noneMatch(word -> word.contains(flag))) {
-        environment.put(variable, PATIENCE);
+        environment.put(variable, patience);
       }
     });
     return command;
