@@ -63,7 +63,8 @@ final class PostgresFilling extends ServerFilling {
         insertMeta.executeUpdate();
       }
     } catch (SQLException e) {
-      throw database.errors().translate(e, doing);
+      boolean duplicate = PostgresErrors.ROW_EXISTS.equals(e.getSQLState());
+      throw duplicate ? overtaken() : database.errors().translate(e, doing);
     }
   }
 

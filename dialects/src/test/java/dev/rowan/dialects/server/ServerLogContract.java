@@ -253,6 +253,22 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   }
 
   @Test
+  void fillingIsRejectedIfAnotherAddedTheSameRowsFirst() throws Exception {
+    List<LogRow> rows = List.of(batches.put("a", "1"));
+    try (RevisionLog other = open();
+        Filling late = log.fill()) {
+      try (Filling first = other.fill()) {
+        first.add(rows, List.of());
+        first.finish(9, -1, 8);
+      }
+
+      assertThatThrownBy(() -> late.add(rows, List.of())).isInstanceOf(LogException.Conflict.class);
+    }
+
+    assertThat(Loaded.from(log).rows()).hasSize(1);
+  }
+
+  @Test
   void storeOfANewerRowanIsRejected() throws Exception {
     log.close();
     execute(database, "UPDATE store SET schema_version = 7");
