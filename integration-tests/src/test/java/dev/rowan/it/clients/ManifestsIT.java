@@ -183,6 +183,10 @@ final class ManifestsIT {
     if (path.isEmpty() || object.name().isEmpty() || object.kind().equals("Lease")) {
       return;
     }
+    // Its own events may have expired since the store was read.
+    if (object.kind().equals("Event") && object.name().startsWith("kubernetes.")) {
+      return;
+    }
     JsonObject served = JsonParser.parseString(kubectl.api().get(path).body()).getAsJsonObject();
     served.getAsJsonObject("metadata").remove("resourceVersion");
     KubernetesObject same = KubernetesObject.of(ByteString.copyFromUtf8(served.toString()));

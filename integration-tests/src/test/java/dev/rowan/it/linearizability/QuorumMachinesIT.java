@@ -35,9 +35,11 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   /** With two slow disks out of three, every majority includes a slow one. */
   @Test
   void writeIsAnsweredOnceAMajorityHasItOnDisk() {
-    MachineFaults machines = new MachineFaults();
+    // With slow disks on a busy machine, an election would outlast the request.
+    MachineFaults machines = new MachineFaults("--election-timeout=4000");
     try (Quorum quorum = machines.quorum();
         Client client = quorum.instance(quorum.follower()).client()) {
+      awaitPublished(client);
       for (int fast = 0; fast < quorum.instances().size(); fast++) {
         machines.slowDown(SLOW, quorum.others(fast));
         long asked = System.nanoTime();
