@@ -254,7 +254,8 @@ public abstract class ServerLogContract extends ServerHistoryContract {
 
   @Test
   void fillingIsRejectedIfAnotherAddedTheSameRowsFirst() throws Exception {
-    List<LogRow> rows = List.of(batches.put("a", "1"));
+    LogRow row = batches.put("a", "1");
+    List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
     try (RevisionLog other = open();
         Filling late = log.fill()) {
       try (Filling first = other.fill()) {
