@@ -1,0 +1,32 @@
+package dev.rowan.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** The tests of the benchmark and its load generator, which are written in Go. */
+final class BenchmarkProgramsIT {
+  @Test
+  void theirOwnTestsPass() throws IOException {
+    // With the settings of go/build, the libraries are compiled already.
+    ProcessBuilder command =
+        new ProcessBuilder(
+                "go",
+                "test",
+                "-trimpath",
+                "-gcflags=all=-dwarf=0",
+                "-vet=off",
+                "./cmd/bench",
+                "./cmd/load")
+            .directory(Path.of("go").toFile())
+            .redirectErrorStream(true);
+    command.environment().put("CGO_ENABLED", "0");
+    Process process = command.start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+    assertThat(process.onExit().join().exitValue()).as(output).isZero();
+  }
+}
