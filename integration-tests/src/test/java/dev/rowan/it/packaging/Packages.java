@@ -1,6 +1,7 @@
 package dev.rowan.it.packaging;
 
 import dev.rowan.harness.Required;
+import dev.rowan.it.Etcdctl;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;
@@ -71,29 +72,27 @@ final class Packages {
   }
 
   static String run(Path folder, List<String> command) throws IOException {
-    Process process =
-        new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
+    return run(folder, new ProcessBuilder(command));
+  }
+
+  private static String run(Path folder, ProcessBuilder command) throws IOException {
+    Process process = command.directory(folder.toFile()).redirectErrorStream(true).start();
     process.getOutputStream().close();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     int status = process.onExit().join().exitValue();
     if (status != 0) {
-      throw new IOException(command + " ended with " + status + "\n" + output);
+      throw new IOException(command.command() + " ended with " + status + "\n" + output);
     }
     return output;
   }
 
   /** Runs etcdctl to its end and returns what it printed; it has to end well. */
   static String etcdctl(Path where, String endpoint, String... arguments) throws IOException {
-    return run(
-        where,
-        Stream.concat(
-                Stream.of(
-                    GoBinaries.path(GoProgram.ETCDCTL).toString(),
-                    "--endpoints=" + endpoint,
-                    "--dial-timeout=30s",
-                    "--command-timeout=30s"),
-                Stream.of(arguments))
-            .toList());
+    List<String> command = new ArrayList<>();
+    command.add(GoBinaries.path(GoProgram.ETCDCTL).toString());
+    command.add("--endpoints=" + endpoint);
+    command.addAll(List.of(arguments));
+    return run(where, Etcdctl.prepare(new ProcessBuilder(command)));
   }
 
   /** A command in an environment that has nothing but this. */
