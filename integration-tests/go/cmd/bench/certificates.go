@@ -33,7 +33,7 @@ type authority struct {
 var issuer *authority
 
 func newAuthority() (*authority, error) {
-	folder, err := os.MkdirTemp(*work, "certificates-")
+	folder, err := os.MkdirTemp(scratch, "certificates-")
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,6 @@ func measureFirstMinute() error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(secured.folder)
 	r := results{}
 	var failures []error
 	for round := range *rounds {

@@ -28,7 +28,6 @@ func measureIdle() error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(own.folder)
 	window := time.Duration(cmp.Or(*seconds, unlessQuick(idleSeconds, 2))) * time.Second
 	r := results{}
 	var failures []error

@@ -111,7 +111,7 @@ func (c shareCells) measure(s system, size sizes) error {
 }
 
 func openShare(of system, count int, flags ...string) (*share, error) {
-	folder, err := os.MkdirTemp(*work, "instances-")
+	folder, err := os.MkdirTemp(scratch, "instances-")
 	if err != nil {
 		return nil, err
 	}

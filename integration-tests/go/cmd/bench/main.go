@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -29,6 +30,7 @@ var (
 	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
 	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
 	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: seconds that are measured; default 30 and 60")
+	checks   = flag.Bool("check", false, "only check the flags")
 	out      = flag.String("out", "", "write the table to this file too")
 	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
 )
@@ -51,6 +53,13 @@ func unlessQuick[T any](usual, short T) T {
 
 func main() {
 	flag.Parse()
+	if err := checkFlags(); err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(2)
+	}
+	if *checks {
+		return
+	}
 	if *redraw != "" {
 		if err := plotFiles(strings.Split(*redraw, ","), *out); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
@@ -71,22 +80,32 @@ func main() {
 // modes are the flags that each choose what is measured.
 var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances"}
 
-// checkFlags finds wrong flags before a measurement that may take an hour.
+// positive are the flags whose number must be at least 1. For most, 0 is the default and means that the flag isn't set.
+var positive = []string{"rounds", "seconds", "soak", "large", "memory"}
+
+// checkFlags finds wrong flags before builds and a measurement that may take an hour.
 func checkFlags() error {
 	var chosen []string
+	var notPositive error
 	flag.Visit(func(f *flag.Flag) {
 		if slices.Contains(modes, f.Name) {
 			chosen = append(chosen, "-"+f.Name)
 		}
+		if number, err := strconv.Atoi(f.Value.String()); err == nil && number < 1 && slices.Contains(positive, f.Name) {
+			notPositive = fmt.Errorf("-%s must be positive", f.Name)
+		}
 	})
+	if notPositive != nil {
+		return notPositive
+	}
 	if len(chosen) > 1 {
 		return fmt.Errorf("%s are different modes; run one at a time", strings.Join(chosen, " and "))
 	}
 	if flag.NArg() > 0 {
 		return fmt.Errorf("%q is no flag; separate the values of a list with commas", flag.Arg(0))
 	}
-	if *rounds < 1 {
-		return errors.New("-rounds must be positive")
+	if _, err := parseCounts(*nodeCounts); err != nil && slices.Contains(chosen, "-cluster") {
+		return err
 	}
 	if _, err := os.Stat(filepath.Dir(*out)); err != nil {
 		return fmt.Errorf("-out needs a folder that exists: %w", err)
@@ -94,8 +113,8 @@ func checkFlags() error {
 	if *limit > 0 && *minutes < 1 {
 		return errors.New("-memory needs -soak")
 	}
-	if *seconds < 0 || *seconds > 0 && *nodeCounts == "" && !*idle {
-		return errors.New("-seconds must be positive, and needs -cluster or -idle")
+	if *seconds > 0 && *nodeCounts == "" && !*idle {
+		return errors.New("-seconds needs -cluster or -idle")
 	}
 	if *delay < 0 || *delay > 0 && (!*shared || *url != "") {
 		return errors.New("-delay must be positive, and needs -instances without -url")
@@ -112,16 +131,16 @@ func checkFlags() error {
 }
 
 func run() error {
-	if err := checkFlags(); err != nil {
+	var err error
+	if scratch, err = makeScratch(*work); err != nil {
 		return err
 	}
+	defer os.RemoveAll(scratch)
 	size := unlessQuick(full, small)
 	if *secure {
-		var err error
 		if issuer, err = newAuthority(); err != nil {
 			return err
 		}
-		defer os.RemoveAll(issuer.folder)
 	}
 	if *minutes > 0 {
 		return soak()

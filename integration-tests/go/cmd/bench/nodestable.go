@@ -50,7 +50,7 @@ func intervalTable(trials []trial) string {
 			writeHeader(&b, "nodes", "until minute", "latencies", "peak anonymous memory", "disk")
 		}
 		for _, p := range t.intervals {
-			writeCells(&b, t.name, strconv.Itoa(t.nodes), fmt.Sprintf("%.0f", p.Seconds/60), latencies(p.Latencies),
+			writeCells(&b, t.name, strconv.Itoa(t.nodes), fmt.Sprintf("%.3g", p.Seconds/60), latencies(p.Latencies),
 				fmt.Sprintf("%.0f MiB", p.peak), fmt.Sprintf("%.0f MiB", p.disk))
 		}
 	}

@@ -114,7 +114,7 @@ func measureCluster(q quorumOf, size sizes, r results) error {
 }
 
 func openCluster(q quorumOf) (*cluster, error) {
-	folder, err := os.MkdirTemp(*work, q.name+"-")
+	folder, err := os.MkdirTemp(scratch, q.name+"-")
 	if err != nil {
 		return nil, err
 	}

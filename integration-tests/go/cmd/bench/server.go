@@ -67,7 +67,7 @@ type instance struct {
 
 // open makes an empty store and starts the system over it; ready is how long the start took.
 func open(s system) (i *instance, ready time.Duration, err error) {
-	folder, err := os.MkdirTemp(*work, s.name+"-")
+	folder, err := os.MkdirTemp(scratch, s.name+"-")
 	if err != nil {
 		return nil, 0, err
 	}
