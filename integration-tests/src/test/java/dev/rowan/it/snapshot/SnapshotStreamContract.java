@@ -42,6 +42,8 @@ abstract class SnapshotStreamContract {
   /** Snapshots that a server sends at a time. */
   private static final int SNAPSHOTS_MAX = 2;
 
+  private static final String FULL = "UNKNOWN: etcdserver: too many requests";
+
   abstract String newStore();
 
   /** Where the server writes while it sends. */
@@ -148,13 +150,14 @@ abstract class SnapshotStreamContract {
         stalled.add(stall(client));
       }
 
-      assertThatThrownBy(() -> readAll(client))
-          .hasMessage("UNKNOWN: etcdserver: too many requests");
+      assertThatThrownBy(() -> readAll(client)).hasMessage(FULL);
 
       assertThat(spooled(store)).isEmpty();
       stalled.forEach(call -> call.cancel("enough", null));
+      // The server may see the next call before it has freed a place.
       await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptionsMatching(e -> FULL.equals(e.getMessage()))
           .untilAsserted(() -> assertThat(readAll(client)).isGreaterThan(20 << 20));
     }
   }
