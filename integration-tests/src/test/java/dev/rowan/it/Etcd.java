@@ -1,14 +1,23 @@
 package dev.rowan.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
+  /** What etcd logs once it handles SIGTERM, which is only after it is ready. */
+  private static final String HANDLES_SIGNALS = "notifying init daemon";
+
+  private static final Duration HANDLES_SIGNALS_MAX = Duration.ofMinutes(1);
+
   private Etcd() {}
 
   /** Starts a server with a new data folder, and waits until it is ready. */
@@ -27,6 +36,14 @@ public final class Etcd {
     ServerProcess process =
         launch(folder, "oracle", port, peerPort, "oracle=" + peerUrl, peerUrl, flags);
     return new Server("etcd", process.awaitReady(), port, folder);
+  }
+
+  /** Stops a server so that it writes all changes to its store. An early SIGTERM would kill it. */
+  public static void stop(Server etcd) {
+    ServerProcess process = etcd.process();
+    await().atMost(HANDLES_SIGNALS_MAX).until(() -> process.lastLog().contains(HANDLES_SIGNALS));
+    process.terminate();
+    assertThat(process.lastLog()).contains("received signal; shutting down");
   }
 
   /** Starts a new cluster, and waits until all members are ready. */

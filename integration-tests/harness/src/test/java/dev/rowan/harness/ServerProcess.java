@@ -164,6 +164,11 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
+  /** All output since the last start. */
+  public String lastLog() {
+    return log().substring(logStart);
+  }
+
   @Override
   public void close() {
     kill();
@@ -185,8 +190,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private String logTail() {
-    String text = log();
-    return text.substring(Math.max(logStart, text.length() - LOG_TAIL_CHARS));
+    String text = lastLog();
+    return text.substring(Math.max(0, text.length() - LOG_TAIL_CHARS));
   }
 
   private void awaitEnd(Duration atMost) {

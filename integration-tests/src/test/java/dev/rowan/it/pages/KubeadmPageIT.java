@@ -76,7 +76,7 @@ final class KubeadmPageIT {
     try (Server etcd = Etcd.start()) {
       String plain = "--endpoints=http://127.0.0.1:" + etcd.port();
       assertThat(etcdctl(plain, "put", "greeting", "hello")).isEqualTo("OK\n");
-      etcd.process().terminate();
+      Etcd.stop(etcd);
       Path data = etcd.folder().resolve("data");
 
       ServerProcess restored = Rowan.command(restore(data));

@@ -89,7 +89,7 @@ final class PredecessorIT {
       before = Picture.of(etcd, compactRevision);
       assertThat(fails("import", "--from", folder.resolve("data").toString(), "--name=x"))
           .contains("is in use: stop the etcd, or import from its URL");
-      etcd.process().terminate();
+      Etcd.stop(etcd);
       data = copy(folder.resolve("data"));
     }
 
@@ -110,7 +110,7 @@ final class PredecessorIT {
     Path data;
     try (Server etcd = Etcd.over(folder, Ports.free())) {
       Tools.etcdctl(etcd, "put", "greeting", "hello");
-      etcd.process().terminate();
+      Etcd.stop(etcd);
       data = copy(folder.resolve("data"));
     }
     String peer = "http://127.0.0.1:" + Ports.free();
@@ -159,7 +159,7 @@ final class PredecessorIT {
           .contains("lacks the last changes");
 
       etcd.process().startAgain();
-      etcd.process().terminate();
+      Etcd.stop(etcd);
       assertThat(run(List.of("import", "--from", data.toString(), log, endpoint)))
           .contains("revision 2,");
     }
