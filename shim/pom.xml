@@ -300,7 +300,7 @@
             <configuration>
               <target>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${project.build.directory}/dist/rowan.jar"></copy>
-                <copy todir="${project.build.directory}/dist" overwrite="true">
+                <copy todir="${project.build.directory}/dist" overwrite="true" preservelastmodified="true">
                   <fileset dir="${project.basedir}/src/main/launcher"></fileset>
                 </copy>
                 <!-- Of lib/mariadb-java-client-*.jar, which has none with it; anybody may replace that jar. -->

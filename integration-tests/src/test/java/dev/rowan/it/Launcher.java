@@ -26,6 +26,12 @@ public final class Launcher {
   private static final Path DIST =
       Path.of(System.getProperty("rowan.dist", "../shim/target/dist")).toAbsolutePath().normalize();
 
+  private static final Path ROOT = DIST.resolve("../../..").normalize();
+
+  private static final String JDK_SCRIPT = ".mvn/jdk.sh";
+
+  private static final List<String> DIST_FILES = List.of("rowan.jar", "launch.sh", "jvm.options");
+
   private static final Path FOLDERS = Path.of("target", "launcher").toAbsolutePath();
 
   private Launcher() {}
@@ -68,18 +74,17 @@ public final class Launcher {
    * Copies the script and the build to another folder, without class caches. Returns the script.
    */
   public static Path untrained(Path folder) throws IOException {
-    Path root = DIST.resolve("../../..").normalize();
     Path copy = Files.createDirectories(folder.resolve("shim/target/dist"));
-    for (String file : List.of("rowan.jar", "launch.sh", "jvm.options")) {
+    for (String file : DIST_FILES) {
       Files.copy(DIST.resolve(file), copy.resolve(file));
     }
     Files.createSymbolicLink(copy.resolve("lib"), DIST.resolve("lib"));
     Files.createSymbolicLink(copy.resolve("native"), DIST.resolve("native"));
-    Path settings = Files.createDirectory(folder.resolve(".mvn"));
-    Files.copy(root.resolve(".mvn/jdk.sh"), settings.resolve("jdk.sh"));
+    Files.createDirectory(folder.resolve(".mvn"));
+    Files.copy(ROOT.resolve(JDK_SCRIPT), folder.resolve(JDK_SCRIPT));
     Files.createFile(copy.resolve("built"));
     return Files.copy(
-        root.resolve("rowan"), folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
+        ROOT.resolve("rowan"), folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
   /** The command that starts Rowan with additional JVM flags. */
@@ -119,13 +124,16 @@ public final class Launcher {
       }
     }
 
-    /** Returns the modification time of the newest jar, so that each build gets its own folder. */
+    /** When the newest jar or script was modified, so that each change gets its own folder. */
     private static long built() throws IOException {
+      List<Path> parts = new ArrayList<>(List.of(ROOT.resolve("rowan"), ROOT.resolve(JDK_SCRIPT)));
+      DIST_FILES.forEach(file -> parts.add(DIST.resolve(file)));
+      try (Stream<Path> libraries = Files.list(DIST.resolve("lib"))) {
+        libraries.forEach(parts::add);
+      }
       long newest = 0;
-      try (Stream<Path> files = Files.walk(DIST, 2)) {
-        for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
-          newest = Math.max(newest, Files.getLastModifiedTime(jar).toMillis());
-        }
+      for (Path part : parts) {
+        newest = Math.max(newest, Files.getLastModifiedTime(part).toMillis());
       }
       return newest;
     }

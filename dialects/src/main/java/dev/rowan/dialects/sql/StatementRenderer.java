@@ -60,7 +60,12 @@ public final class StatementRenderer {
   public static void main(String[] args) throws IOException {
     Path folder = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
     for (Sql.Dialect dialect : Sql.Dialect.values()) {
-      Files.writeString(folder.resolve(dialect.file()), new StatementRenderer(dialect).all());
+      Path file = folder.resolve(dialect.file());
+      String text = new StatementRenderer(dialect).all();
+      // A newer file would make Maven compile all modules that depend on this one again.
+      if (Files.notExists(file) || !Files.readString(file).equals(text)) {
+        Files.writeString(file, text);
+      }
     }
   }
 
