@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,8 +14,6 @@ import java.util.List;
 public final class Etcd {
   /** What etcd logs once it handles SIGTERM, which is only after it is ready. */
   private static final String HANDLES_SIGNALS = "notifying init daemon";
-
-  private static final Duration HANDLES_SIGNALS_MAX = Duration.ofMinutes(1);
 
   private Etcd() {}
 
@@ -41,7 +38,7 @@ public final class Etcd {
   /** Stops a server so that it writes all changes to its store. An early SIGTERM would kill it. */
   public static void stop(Server etcd) {
     ServerProcess process = etcd.process();
-    await().atMost(HANDLES_SIGNALS_MAX).until(() -> process.lastLog().contains(HANDLES_SIGNALS));
+    await().until(() -> process.lastLog().contains(HANDLES_SIGNALS));
     process.terminate();
     assertThat(process.lastLog()).contains("received signal; shutting down");
   }

@@ -156,7 +156,7 @@ abstract class SnapshotStreamContract {
       stalled.forEach(call -> call.cancel("enough", null));
       // The server may see the next call before it has freed a place.
       await()
-          .atMost(Duration.ofMinutes(2))
+          .atMost(Duration.ofSeconds(20))
           .ignoreExceptionsMatching(e -> FULL.equals(e.getMessage()))
           .untilAsserted(() -> assertThat(readAll(client)).isGreaterThan(20 << 20));
     }
