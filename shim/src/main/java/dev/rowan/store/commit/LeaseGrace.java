@@ -2,6 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.store.lease.Lessor;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /**
  * Gives leases more time for outages. While nothing can be committed, no lease can be renewed, so
@@ -23,9 +24,10 @@ final class LeaseGrace {
   static final Duration STALLED = Duration.ofSeconds(1);
 
   private final Lessor leases;
+  private final LongSupplier nanoTime;
 
   /** When the current work began. */
-  private long workNanos = System.nanoTime();
+  private long workNanos;
 
   /** Start of the outage; 0 if there is none. */
   private long outageNanos;
@@ -34,19 +36,22 @@ final class LeaseGrace {
   private volatile long silentSinceNanos;
 
   /** The time up to which leases were extended. */
-  private long extendedUntilNanos = System.nanoTime();
+  private long extendedUntilNanos;
 
-  LeaseGrace(Lessor leases) {
+  LeaseGrace(Lessor leases, LongSupplier nanoTime) {
     this.leases = leases;
+    this.nanoTime = nanoTime;
+    workNanos = nanoTime.getAsLong();
+    extendedUntilNanos = workNanos;
   }
 
   /** The sequencer begins to work. */
   void workBegins() {
-    workNanos = System.nanoTime();
+    workNanos = nanoTime.getAsLong();
   }
 
   void workEnds() {
-    noticeLongWork(System.nanoTime());
+    noticeLongWork(nanoTime.getAsLong());
   }
 
   /**
@@ -67,7 +72,7 @@ final class LeaseGrace {
     extendLeases();
     outageNanos = 0;
     headReceived();
-    workNanos = System.nanoTime();
+    workNanos = nanoTime.getAsLong();
   }
 
   /**
@@ -81,7 +86,7 @@ final class LeaseGrace {
   /** The log is asked for its head. {@link #headReceived} follows when it answers. */
   void headRequested() {
     if (silentSinceNanos == 0) {
-      silentSinceNanos = System.nanoTime();
+      silentSinceNanos = nanoTime.getAsLong();
     }
   }
 
@@ -104,7 +109,7 @@ final class LeaseGrace {
    * <p>Time by which leases were extended before doesn't count again.
    */
   void extendLeases() {
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     noticeLongWork(now);
     long silent = silentSinceNanos;
     boolean silence = silent != 0 && now - silent > STALLED.toNanos();

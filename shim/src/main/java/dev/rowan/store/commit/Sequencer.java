@@ -84,7 +84,7 @@ public final class Sequencer implements AutoCloseable {
       Host host) {
     this.revisionLog = revisionLog;
     this.state = state;
-    this.grace = new LeaseGrace(state.meta().leases());
+    this.grace = new LeaseGrace(state.meta().leases(), System::nanoTime);
     this.reader = new LogReader(revisionLog, state);
     this.commits = new BatchCommit(revisionLog, state, reader, grace, identity, host.metrics());
     this.removal = new RowRemoval(revisionLog, state, reader, host.metrics());

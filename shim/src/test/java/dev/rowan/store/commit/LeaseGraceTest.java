@@ -1,7 +1,6 @@
 package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
@@ -12,24 +11,24 @@ import org.junit.jupiter.api.Test;
 final class LeaseGraceTest {
   private static final long TTL_SECONDS = 1;
 
-  private final Lessor leases = new Lessor(System::nanoTime);
-  private final LeaseGrace grace = new LeaseGrace(leases);
+  private long nanos = 1;
+  private final Lessor leases = new Lessor(() -> nanos);
+  private final LeaseGrace grace = new LeaseGrace(leases, () -> nanos);
 
   private Lease lease() {
     leases.grant(7, TTL_SECONDS, 0);
     return Objects.requireNonNull(leases.find(7));
   }
 
-  private static void awaitMoreThanItsTime() {
-    long began = System.nanoTime();
-    await().until(() -> System.nanoTime() - began > 2 * LeaseGrace.STALLED.toNanos());
+  private void passMoreThanItsTime() {
+    nanos += 2 * LeaseGrace.STALLED.toNanos();
   }
 
   @Test
   void workThatHungAndThenFailedIsExcusedFromItsBeginning() {
     Lease lease = lease();
     grace.workBegins();
-    awaitMoreThanItsTime();
+    passMoreThanItsTime();
     grace.failed();
 
     grace.extendLeases();
@@ -45,7 +44,7 @@ final class LeaseGraceTest {
   void workThatHungInAReadIsExcusedToo() {
     Lease lease = lease();
     grace.workBegins();
-    awaitMoreThanItsTime();
+    passMoreThanItsTime();
     grace.workEnds();
 
     grace.workBegins();
@@ -59,7 +58,7 @@ final class LeaseGraceTest {
   void silenceIsExcusedUntilSomethingIsHeard() {
     Lease lease = lease();
     grace.headRequested();
-    awaitMoreThanItsTime();
+    passMoreThanItsTime();
     grace.workBegins();
     grace.extendLeases();
     assertThat(leases.ended(lease)).isFalse();
@@ -67,12 +66,10 @@ final class LeaseGraceTest {
 
     grace.headReceived();
 
-    await()
-        .until(() -> {
-          grace.workBegins();
-          grace.extendLeases();
-          return leases.ended(lease);
-        });
+    passMoreThanItsTime();
+    grace.workBegins();
+    grace.extendLeases();
+    assertThat(leases.ended(lease)).isTrue();
   }
 
   @Test
@@ -80,7 +77,7 @@ final class LeaseGraceTest {
     Lease lease = lease();
     grace.workBegins();
     grace.workEnds();
-    awaitMoreThanItsTime();
+    passMoreThanItsTime();
 
     grace.workBegins();
     grace.extendLeases();
@@ -94,7 +91,7 @@ final class LeaseGraceTest {
   void anInstanceThatDoesNotAppendKnowsOfNoOutage() {
     Lease lease = lease();
     grace.workBegins();
-    awaitMoreThanItsTime();
+    passMoreThanItsTime();
     grace.workEnds();
 
     grace.notAppending();
