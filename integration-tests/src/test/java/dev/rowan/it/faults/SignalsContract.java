@@ -70,7 +70,7 @@ abstract class SignalsContract {
       put.send(rest);
 
       assertThat(put.readToEnd()).startsWith("HTTP/1.1 200").contains("\"revision\":\"2\"");
-      assertThat(watch.readToEnd()).isNotNull();
+      assertThat(watch.readToEnd()).as("the stream's last chunk").endsWith("\r\n0\r\n\r\n");
       assertThat(status.join()).isZero();
       assertThat(Duration.ofNanos(System.nanoTime() - asked))
           .isLessThan(STOP_MAX.plus(stalls.longest()));

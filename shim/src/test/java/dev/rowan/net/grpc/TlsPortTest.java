@@ -2,6 +2,7 @@ package dev.rowan.net.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
@@ -131,9 +132,17 @@ class TlsPortTest {
       SSLContext client = authority.clientContext(authority.clientUntil("alice", end));
       assertThat(statusLine(port.tcpPort(), client)).startsWith("HTTP/1.1 404");
 
-      await().atMost(Duration.ofSeconds(20)).until(() -> Instant.now().isAfter(end.plusMillis(10)));
+      await()
+          .untilAsserted(() -> {
+            Instant asked = Instant.now();
+            Throwable rejection = catchThrowable(() -> statusLine(port.tcpPort(), client));
+            if (rejection == null && asked.isAfter(end.plusMillis(10))) {
+              throw new IllegalStateException("admitted at " + asked + ", after " + end);
+            }
+            assertThat(rejection).isInstanceOf(IOException.class);
+          });
 
-      assertThatThrownBy(() -> statusLine(port.tcpPort(), client)).isInstanceOf(IOException.class);
+      assertThat(Instant.now()).isAfterOrEqualTo(end);
     }
   }
 
@@ -226,9 +235,14 @@ class TlsPortTest {
         var silent = sending(port, new byte[0]);
         var plain = sending(port, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII))) {
       for (Socket socket : List.of(begun, silent, plain)) {
-        assertThat(socket.getInputStream().readAllBytes()).isNotNull();
+        assertThat(socket.getInputStream().readAllBytes())
+            .as("nothing, or a TLS alert")
+            .satisfiesAnyOf(
+                bytes -> assertThat(bytes).isEmpty(),
+                bytes -> assertThat(bytes).hasSize(7).startsWith(0x15));
       }
-      assertThat(range(port, null)).isNotNull();
+      var _ = range(port, null);
+      assertThat(port.callers).containsExactly("anybody");
     }
   }
 
