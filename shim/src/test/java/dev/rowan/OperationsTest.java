@@ -70,11 +70,17 @@ class OperationsTest {
     List<List<String>> rows = Documents.table(PAGE, "By log line");
 
     assertThat(rows).hasSizeGreaterThan(10);
+    List<String> sources = new ArrayList<>();
+    for (Path source : Sources.main()) {
+      String joined = SEAM.matcher(Files.readString(source)).replaceAll("");
+      // The cases of a switch that chooses a text belong to one statement.
+      sources.add(joined.replaceAll(";(?=\\s+case )", ","));
+    }
     for (List<String> row : rows) {
       for (String quoted : Documents.plain(row.getFirst()).split("(?<=\"), (?=\")", -1)) {
         String line = quoted.replaceFirst("^\"", "").replaceFirst("\"$", "");
         String begin = line.split("…", 2)[0].strip();
-        Set<String> levels = levels(begin);
+        Set<String> levels = levels(sources, begin);
         // The text of an exception, logged elsewhere.
         boolean failure = line.startsWith("the member cannot go on with");
         assertThat(failure ? Set.of("fatal") : levels).as(line).containsExactly(row.get(1));
@@ -83,12 +89,9 @@ class OperationsTest {
   }
 
   /** The levels with which texts are logged that begin like this. */
-  private static Set<String> levels(String begin) throws IOException {
+  private static Set<String> levels(List<String> sources, String begin) {
     Set<String> levels = new HashSet<>();
-    for (Path source : Sources.main()) {
-      String joined = SEAM.matcher(Files.readString(source)).replaceAll("");
-      // The cases of a switch that chooses a text belong to one statement.
-      String code = joined.replaceAll(";(?=\\s+case )", ",");
+    for (String code : sources) {
       int at = code.indexOf('"' + begin);
       if (at >= 0) {
         Matcher constant = CONSTANT.matcher(statement(code, at));

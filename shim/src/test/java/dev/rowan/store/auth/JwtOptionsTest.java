@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +26,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JwtOptionsTest {
   private static final Duration TTL = Duration.ofMinutes(5);
 
+  /** All RSA methods share one, because generating it takes long. */
+  private static KeyPair rsaPair;
+
   @TempDir Path folder;
+
+  @BeforeAll
+  static void generateRsaPair() throws GeneralSecurityException {
+    rsaPair = newRsaPair();
+  }
 
   private static KeyPair pair(String method) throws GeneralSecurityException {
     return switch (method) {
@@ -36,12 +45,14 @@ class JwtOptionsTest {
         generator.initialize(new ECGenParameterSpec("secp" + bits + "r1"));
         yield generator.generateKeyPair();
       }
-      default -> {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
-        yield generator.generateKeyPair();
-      }
+      default -> rsaPair;
     };
+  }
+
+  private static KeyPair newRsaPair() throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    return generator.generateKeyPair();
   }
 
   private String pem(String label, byte[] der) throws IOException {
@@ -165,7 +176,7 @@ class JwtOptionsTest {
   @Test
   void whatIsWrongIsSaid() throws Exception {
     String rsa = privatePem(pair("RS256"));
-    String other = publicPem(pair("RS256"));
+    String other = publicPem(newRsaPair());
     String curve = privatePem(pair("ES256"));
     String shortSecret = Files.write(folder.resolve("short"), new byte[31]).toString();
 
