@@ -52,5 +52,7 @@ maven=${MAVEN_USER_HOME:-$HOME/.m2}/wrapper/rowan/apache-maven-$version
 MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
 # A build is over before the optimising compiler pays off.
 MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m $MAVEN_OPTS"
+# The compiler runs in this JVM. The default collector would slow it down.
+case $MAVEN_OPTS in *GC* | *-Xm*) ;; *) MAVEN_OPTS="-XX:+UseParallelGC -Xms768m $MAVEN_OPTS" ;; esac
 export MAVEN_OPTS
 exec "$maven/bin/mvn" "$@"

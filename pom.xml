@@ -18,12 +18,10 @@
   <modules>
     <module>proto</module>
     <module>migrations</module>
-    <module>integration-tests/harness</module>
     <module>shim/pem</module>
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
-    <module>integration-tests</module>
   </modules>
 
   <!-- Every version of the build stands here. Bump one, then build with an empty local repository. -->
@@ -82,24 +80,20 @@
     <error-prone.version>2.50.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <!-- Unit tests that need MariaDB, root, Go, a failover or Linux' loopback addresses. -->
-    <unit.tests.programs>**/mysql/*Test,**/*FailoverTest,**/SqliteFullDiskTest,**/HostAddressesTest,**/packaging/*Test</unit.tests.programs>
-    <!-- Unit tests that wait while databases and members fail, fill up or change. -->
-    <unit.tests.postgres>**/PostgresOwnershipTest,**/PostgresRestartTest,**/PostgresSpaceTest,**/PostgresStandbyTest,**/PostgresTimeoutsTest,**/PostgresUpkeepTest</unit.tests.postgres>
-    <unit.tests.raft>**/raft/CrashTest,**/BadDayTest,**/EarlyElectionTest,**/LateCopyTest,**/MovingMembersTest,**/RaftMeasuresTest,**/SlowNetworkTest,**/SlowSnapshotTest,**/SnapshotRoomTest</unit.tests.raft>
-    <unit.tests.quorum>**/QuorumLogTest,**/QuorumMembersTest,**/QuorumStoreTest</unit.tests.quorum>
-    <unit.tests.full>${unit.tests.programs},${unit.tests.postgres},${unit.tests.raft},${unit.tests.quorum}</unit.tests.full>
-    <!-- Integration tests that need only a JDK and Maven Central. -->
-    <integration.tests.quick>**/SqliteConformanceIT,**/PostgresConformanceIT,**/QuorumConformanceIT,**/SqliteHttpConformanceIT,**/SqliteCrashIT,**/SqliteLinearizabilityIT</integration.tests.quick>
-    <!-- The tests of a plain verify. The profiles choose others. -->
-    <unit.tests>**/*Test</unit.tests>
-    <unit.tests.excluded>${unit.tests.full}</unit.tests.excluded>
-    <integration.tests>${integration.tests.quick}</integration.tests>
-    <integration.tests.excluded>none</integration.tests.excluded>
-    <rowan.full>false</rowan.full>
 
-    <!-- With less inlining, the optimising compiler takes a third of the time. -->
-    <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</test.jvm.flags>
+    <!-- A plain verify runs the quick suite. The class Suite defines the tags. -->
+    <excludedGroups>ci,long</excludedGroups>
+    <rowan.full>false</rowan.full>
+    <!-- A test fails when it takes longer. An integration test may have to build a Go program. -->
+    <test.limit>5m</test.limit>
+    <it.limit>15m</it.limit>
+    <!-- Most tests end before the optimising compiler pays off. .ci/long seeds uses it. -->
+    <test.jit.level>1</test.jit.level>
+    <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.timeout.thread.mode.default=separate_thread -Djunit.jupiter.execution.timeout.threaddump.enabled=true</test.jvm.flags>
+    <!-- processing: no annotation is processed. serial: nothing is serialized. options, path: they concern the JDK and the libraries. -->
+    <javac.warnings>-Xlint:all,-processing,-serial,-options,-path</javac.warnings>
+    <!-- MissingSummary: a short tag is enough. -->
+    <error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF</error-prone>
   </properties>
 
   <dependencyManagement>
@@ -444,17 +438,14 @@
             <!-- Many tests wait for a timeout or a disk. -->
             <forkCount>3</forkCount>
             <includes>
-              <include>${unit.tests}</include>
+              <include>**/*Test</include>
             </includes>
-            <excludes>
-              <exclude>${unit.tests.excluded}</exclude>
-            </excludes>
             <systemPropertyVariables>
               <!-- Alone, the placeholder would be empty: Maven replaces it before surefire can. -->
               <rowan.fork>0${surefire.forkNumber}</rowan.fork>
               <rowan.full>${rowan.full}</rowan.full>
             </systemPropertyVariables>
-            <argLine>${test.jvm.flags}</argLine>
+            <argLine>${test.jvm.flags} -Djunit.jupiter.execution.timeout.default=${test.limit}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -464,15 +455,12 @@
           <version>3.6.1</version>
           <configuration>
             <includes>
-              <include>${integration.tests}</include>
+              <include>**/*IT</include>
             </includes>
-            <excludes>
-              <exclude>${integration.tests.excluded}</exclude>
-            </excludes>
             <systemPropertyVariables>
               <rowan.full>${rowan.full}</rowan.full>
             </systemPropertyVariables>
-            <argLine>${test.jvm.flags}</argLine>
+            <argLine>${test.jvm.flags} -Djunit.jupiter.execution.timeout.default=${it.limit}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -481,150 +469,122 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <googleJavaFormat>
+                <version>${google-java-format.version}</version>
+              </googleJavaFormat>
+            </java>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
-        <executions>
-          <execution>
-            <id>enforce</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <requireMavenVersion>
-                  <version>[3.8.7,)</version>
-                </requireMavenVersion>
-                <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
-                <bannedDependencies>
-                  <excludes>
-                    <exclude>junit:junit</exclude>
-                    <exclude>org.projectlombok:*</exclude>
-                    <exclude>io.grpc:grpc-netty-shaded</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- For plain `mvn` on an older JDK, and for IDEs; ./mvnw picks the JDK itself. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <fork>true</fork>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <!-- processing: annotation processors claim only their own annotations. serial: nothing here is serialized. requires-automatic, module: no modules. -->
-            <arg>-Xlint:all,-processing,-serial,-options,-path</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <!-- Off: MissingSummary (a short tag says it), EqualsGetClass-like style hints are left on. -->
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.rowan -XepOpt:NullAway:UnannotatedSubPackages=dev.rowan.proto</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-            <!-- javac ends before the optimising compiler pays off. -->
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
-            <arg>-J-Xms512m</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${error-prone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <googleJavaFormat>
-              <version>${google-java-format.version}</version>
-            </googleJavaFormat>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Adds the packages and all other tests. A missing program then fails its test. -->
-      <id>full</id>
+      <!-- ./rowan leaves this out, so it downloads nothing that only tests need. The modules do the same. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <modules>
+        <module>integration-tests/harness</module>
+        <module>integration-tests</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Plint checks all code. It compiles into folders of its own, where no unchecked class counts as up to date. -->
+      <id>lint</id>
       <modules>
         <module>packaging</module>
       </modules>
-      <properties>
-        <unit.tests.excluded>none</unit.tests.excluded>
-        <integration.tests>**/*IT</integration.tests>
-        <rowan.full>true</rowan.full>
-      </properties>
       <build>
+        <defaultGoal>test-compile</defaultGoal>
+        <directory>${project.basedir}/target/lint</directory>
         <plugins>
           <plugin>
-            <!-- Go compiles in the background. A test waits for the program that it needs. -->
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.6.1</version>
             <executions>
               <execution>
-                <id>go-programs</id>
-                <inherited>false</inherited>
-                <phase>validate</phase>
+                <id>enforce</id>
                 <goals>
-                  <goal>exec</goal>
+                  <goal>enforce</goal>
                 </goals>
                 <configuration>
-                  <executable>nice</executable>
-                  <commandlineArgs>-n 19 integration-tests/go/build</commandlineArgs>
-                  <async>true</async>
-                  <skip>${skipTests}</skip>
+                  <rules>
+                    <requireMavenVersion>
+                      <version>[3.8.7,)</version>
+                    </requireMavenVersion>
+                    <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
+                    <bannedDependencies>
+                      <excludes>
+                        <exclude>junit:junit</exclude>
+                        <exclude>org.projectlombok:*</exclude>
+                        <exclude>io.grpc:grpc-netty-shaded</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- .mvn/jvm.config opens javac to Error Prone. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs>
+                <arg>${javac.warnings}</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.rowan -XepOpt:NullAway:UnannotatedSubPackages=dev.rowan.proto</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>${javac.warnings}</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${error-prone} -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
                 </configuration>
               </execution>
             </executions>
@@ -633,15 +593,28 @@
       </build>
     </profile>
     <profile>
-      <!-- With full: leaves out the tests of a plain verify, which CI has run by then. -->
-      <id>rest</id>
+      <!-- Tests of any suite, of which -Dgroups chooses some. A missing program then fails its test. -->
+      <id>full</id>
       <properties>
-        <unit.tests>${unit.tests.full}</unit.tests>
-        <integration.tests.excluded>${integration.tests.quick}</integration.tests.excluded>
+        <excludedGroups></excludedGroups>
+        <rowan.full>true</rowan.full>
       </properties>
     </profile>
     <profile>
-      <!-- A build that skips the tests is made for its packages. -->
+      <!-- A test that is named runs whatever its suite is. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups></excludedGroups>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Makes the packages. A build that skips the tests is made for them. -->
       <id>packages</id>
       <activation>
         <property>

@@ -71,7 +71,7 @@
               <properties>
                 <property>
                   <key>scripts</key>
-                  <value>target/ddl</value>
+                  <value>${project.build.directory}/ddl</value>
                 </property>
                 <property>
                   <key>sort</key>

@@ -51,6 +51,12 @@
     </dependency>
 
     <dependency>
+      <groupId>dev.rowan</groupId>
+      <artifactId>rowan-harness</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -144,7 +150,7 @@
             <executions>
               <execution>
                 <id>prepare-folder</id>
-                <phase>process-classes</phase>
+                <phase>prepare-package</phase>
                 <goals>
                   <goal>run</goal>
                 </goals>

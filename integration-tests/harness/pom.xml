@@ -78,10 +78,6 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
-            <configuration>
-              <!-- ./rowan compiles no tests, and other modules still need this jar. -->
-              <skip>false</skip>
-            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -77,15 +77,13 @@ class DocsTest {
 
   @Test
   void readmesTestCommandIsTheOneOfCi() throws IOException {
-    List<String> ci =
-        Files.readAllLines(Sources.ROOT.resolve(".ci/run")).stream()
+    List<String> readme =
+        Documents.lines(Documents.README).stream()
             .filter(line -> line.startsWith("./mvnw"))
             .toList();
-
-    assertThat(Documents.lines(Documents.README))
-        .filteredOn(line -> line.startsWith("./mvnw"))
-        .containsExactly(ci.getFirst());
-    assertThat(ci).containsExactly(ci.getFirst(), ci.getFirst() + " -Pfull,rest");
+    assertThat(readme).hasSize(1);
+    assertThat(Files.readAllLines(Sources.ROOT.resolve(".ci/run")))
+        .anyMatch(line -> line.startsWith("phase ") && line.endsWith(" " + readme.getFirst()));
   }
 
   @Test

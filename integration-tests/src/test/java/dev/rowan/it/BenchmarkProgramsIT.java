@@ -2,12 +2,14 @@ package dev.rowan.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** The tests of the benchmark and its load generator, which are written in Go. */
+@Suite.Packages
 final class BenchmarkProgramsIT {
   @Test
   void theirOwnTestsPass() throws IOException {

@@ -46,7 +46,7 @@ public final class Etcd {
   /** Starts a new cluster, and waits until all members are ready. */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
-        count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags));
+        count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags).awaitReady());
   }
 
   /**

@@ -1,21 +1,21 @@
 package dev.rowan.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Exec;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /**
  * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
@@ -145,50 +145,30 @@ public final class Launcher {
     }
 
     /**
-     * Trains the missing class caches, so that no training runs beside a test. The quick tests
-     * start too few quorum members to gain from a quorum cache.
+     * Trains the class caches that {@code -Drowan.caches} names, and marks the others as failed. So
+     * no training runs beside a test. A cache pays off after about 50 starts.
      */
     private static void train(Path folder) throws IOException {
-      Path dist = folder.resolve("shim/target/dist");
-      if (cache(dist, "alone-*.aot").isEmpty()) {
-        prepare(folder, "--version");
-      }
-      // A failed training leaves a marker file that starts with the cache's name.
-      String alone = cache(dist, "alone-*.aot*").orElseThrow();
-      Path quorum = dist.resolve(alone.replaceFirst("alone-(.*\\.aot).*", "quorum-$1"));
-      Path leftOut = Path.of(quorum + ".failed");
-      if (!Boolean.getBoolean("rowan.full")) {
-        Files.writeString(leftOut, "");
-      } else if (!Files.exists(quorum)) {
-        Files.deleteIfExists(leftOut);
-        prepare(folder, "--version", "--initial-cluster=");
-      }
-    }
-
-    private static Optional<String> cache(Path dist, String glob) throws IOException {
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(dist, glob)) {
-        return StreamSupport.stream(files.spliterator(), false)
-            .map(file -> file.getFileName().toString())
-            .findAny();
-      }
-    }
-
-    private static void prepare(Path folder, String... arguments) throws IOException {
-      List<String> command = new ArrayList<>(List.of(folder.resolve("rowan").toString()));
-      command.addAll(List.of(arguments));
-      Process process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(folder.resolve("prepared").toFile())
-              .start();
-      int status = process.onExit().join().exitValue();
-      if (status != 0) {
-        throw new IOException(
-            command
-                + " ended with "
-                + status
-                + "\n"
-                + Files.readString(folder.resolve("prepared")));
+      List<String> wanted = List.of(System.getProperty("rowan.caches", "").split(",", -1));
+      // The launcher names its caches in the same way.
+      String key =
+          Exec.output(
+                  "sh",
+                  "-c",
+                  "{ cat \"$0/release\"; uname -nm; } | cksum | cut -d' ' -f1",
+                  System.getProperty("java.home"))
+              .strip();
+      for (String kind : List.of("alone", "quorum")) {
+        Path cache = folder.resolve("shim/target/dist/" + kind + "-" + key + ".aot");
+        Path failed = Path.of(cache + ".failed");
+        if (!wanted.contains(kind)) {
+          Files.writeString(failed, "");
+        } else if (!Files.exists(cache)) {
+          Files.deleteIfExists(failed);
+          String flag = kind.equals("quorum") ? "--initial-cluster=" : "--name=alone";
+          Exec.output(folder.resolve("rowan").toString(), "--version", flag);
+          assertThat(cache).as("see %s.log", cache).exists();
+        }
       }
     }
   }

@@ -2,6 +2,9 @@ package dev.rowan.it;
 
 import dev.rowan.harness.Ports;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -10,7 +13,7 @@ import java.util.stream.Stream;
 final class Members {
   private Members() {}
 
-  /** Starts one member. Returns at once, because the member may need others to become ready. */
+  /** Starts one member, and waits until it is ready. Each call has its own thread. */
   interface Launch {
     Server member(String name, int peerPort, String cluster);
   }
@@ -22,12 +25,23 @@ final class Members {
         IntStream.range(0, count)
             .mapToObj(i -> "m" + i + "=" + url(ports.get(i)))
             .collect(Collectors.joining(","));
-    List<Server> members =
-        IntStream.range(0, count)
-            .mapToObj(i -> launch.member("m" + i, ports.get(i), cluster))
-            .toList();
-    members.forEach(member -> member.process().awaitReady());
-    return members;
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
+      return IntStream.range(0, count)
+          .mapToObj(i ->
+              CompletableFuture.supplyAsync(
+                  () -> launch.member("m" + i, ports.get(i), cluster), threads))
+          .toList()
+          .stream()
+          .map(CompletableFuture::join)
+          .toList();
+    }
+  }
+
+  /** The flags that make a Rowan a member. */
+  static List<String> flags(String name, int peerPort, String cluster) {
+    return List.of(
+        "--name=" + name, "--listen-peer-urls=" + url(peerPort), "--initial-cluster=" + cluster);
   }
 
   static String url(int port) {

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Starts the packaged Rowan as a user does: through its launcher, in a separate JVM. */
+/**
+ * Starts the packaged Rowan as a user does: through its launcher, in a separate JVM. A test that
+ * needs no signal, log or JVM flag uses {@link Embedded}, which costs much less.
+ */
 public final class Rowan {
   /**
    * JVM flags for suites that look for races. Those suites need the optimising compiler, which
@@ -90,21 +93,6 @@ public final class Rowan {
     return launch(Server.newFolder("rowan"), Ports.free(), endpoint, flags);
   }
 
-  /** Runs {@code rowan restore} and waits for it to exit. */
-  public static ServerProcess restore(Path snapshot, String endpoint, String... flags) {
-    ServerProcess process = restoring(snapshot, endpoint, flags);
-    process.awaitExit();
-    return process;
-  }
-
-  /** Starts {@code rowan restore}. Returns at once. */
-  public static ServerProcess restoring(Path snapshot, String endpoint, String... flags) {
-    List<String> arguments =
-        new ArrayList<>(List.of("restore", snapshot.toString(), "--endpoint=" + endpoint));
-    arguments.addAll(Arrays.asList(flags));
-    return command(arguments);
-  }
-
   /** Starts a subcommand, such as {@code rowan copy}. Returns at once. */
   public static ServerProcess command(List<String> arguments) {
     return ServerProcess.start(
@@ -114,7 +102,7 @@ public final class Rowan {
   /** Starts a new quorum, and waits until all members are ready. Each member has its own folder. */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
-        count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags));
+        count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags).awaitReady());
   }
 
   /**
@@ -134,12 +122,7 @@ public final class Rowan {
    */
   public static Server member(
       List<String> jvm, String name, int port, int listen, String cluster, String... flags) {
-    List<String> own =
-        new ArrayList<>(
-            List.of(
-                "--name=" + name,
-                "--listen-peer-urls=" + Members.url(listen),
-                "--initial-cluster=" + cluster));
+    List<String> own = new ArrayList<>(Members.flags(name, listen, cluster));
     own.addAll(Arrays.asList(flags));
     Path folder = Server.newFolder("rowan-member");
     String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
@@ -165,6 +148,12 @@ public final class Rowan {
 
   private static ServerProcess launch(
       List<String> jvm, Path folder, int port, String endpoint, String... flags) {
+    return ServerProcess.start(
+        Launcher.command(jvm, arguments(port, endpoint, flags)), folder.resolve("log"));
+  }
+
+  /** The flags of a server on this port and database. */
+  static List<String> arguments(int port, String endpoint, String... flags) {
     String url = Members.url(port);
     List<String> arguments =
         new ArrayList<>(
@@ -173,6 +162,6 @@ public final class Rowan {
                 "--listen-client-urls=" + url,
                 "--advertise-client-urls=" + url));
     arguments.addAll(Arrays.asList(flags));
-    return ServerProcess.start(Launcher.command(jvm, arguments), folder.resolve("log"));
+    return arguments;
   }
 }

@@ -17,19 +17,54 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A running server and its client port. Closing it kills the process and deletes its data, because
+ * A running server and its client port. Closing it stops the server and deletes its data, because
  * each etcd preallocates 128 MB and the tests start hundreds. The log remains below {@code target}.
  *
  * @param folder holds the data and the log
  * @param others other cluster members, which are closed with this server
  */
-public record Server(String name, ServerProcess process, int port, Path folder, List<Server> others)
+public record Server(String name, Running running, int port, Path folder, List<Server> others)
     implements AutoCloseable {
   private static final Duration ELECTED_MAX = Duration.ofSeconds(60);
 
-  /** A server that closes no other members. */
+  /** Where a server runs: in a process of its own, or in this JVM. */
+  interface Running {
+    /** Kills a process, or closes an embedded server. */
+    void stop();
+
+    /** Starts the stopped server with the same flags, and waits until it is ready. */
+    void startAgain();
+  }
+
+  private record OwnProcess(ServerProcess process) implements Running {
+    @Override
+    public void stop() {
+      process.kill();
+    }
+
+    @Override
+    public void startAgain() {
+      process.startAgain();
+    }
+  }
+
+  /** A server in a process of its own, which closes no other members. */
   public Server(String name, ServerProcess process, int port, Path folder) {
-    this(name, process, port, folder, List.of());
+    this(name, new OwnProcess(process), port, folder, List.of());
+  }
+
+  /** The server's process. An {@link Embedded} server has none. */
+  public ServerProcess process() {
+    if (running instanceof OwnProcess(ServerProcess process)) {
+      return process;
+    }
+    throw new IllegalStateException(name + " has no process: start it with the class Rowan");
+  }
+
+  /** Waits until the server's process is ready. */
+  Server awaitReady() {
+    var _ = process().awaitReady();
+    return this;
   }
 
   /** Waits until one of these members is the leader, and returns it. */
@@ -47,7 +82,7 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
         members.stream().filter(member -> !member.equals(leader)).findFirst().orElseThrow();
     List<Server> others = members.stream().filter(member -> !member.equals(follower)).toList();
     return new Server(
-        follower.name + " follower", follower.process, follower.port, follower.folder, others);
+        follower.name + " follower", follower.running, follower.port, follower.folder, others);
   }
 
   /** Whether this server reports itself as the leader. */
@@ -70,13 +105,19 @@ public record Server(String name, ServerProcess process, int port, Path folder, 
 
   /** Kills the server and restarts it with the same data and port. */
   public void killAndStartAgain() {
-    process.kill();
-    process.startAgain();
+    process().kill();
+    running.startAgain();
+  }
+
+  /** Stops the server, embedded or not, and restarts it with the same data and port. */
+  public void restart() {
+    running.stop();
+    running.startAgain();
   }
 
   @Override
   public void close() {
-    process.close();
+    running.stop();
     deleteData(folder);
     others.forEach(Server::close);
   }

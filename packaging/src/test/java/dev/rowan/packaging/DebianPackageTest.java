@@ -2,6 +2,7 @@ package dev.rowan.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Suite.Packages
 class DebianPackageTest {
   private static final String LIST =
       """

@@ -2,8 +2,10 @@ package dev.rowan.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import org.junit.jupiter.api.Test;
 
+@Suite.Packages
 class ManPageTest {
   @Test
   void itIsMadeOfTheHelp() {

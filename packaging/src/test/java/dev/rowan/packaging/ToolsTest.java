@@ -1,5 +1,6 @@
 package dev.rowan.packaging;
 
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The tests of the image's program, which is written in Go. */
+@Suite.Packages
 class ToolsTest {
   @Test
   void itsOwnTestsPass() throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.files.Peers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members are down, and disks stall or lose files. */
+@Suite.Ci
 class BadDayTest {
   private static final RaftConfig.Limits SMALL_FILES =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 4 << 10);

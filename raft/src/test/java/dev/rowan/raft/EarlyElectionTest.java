@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members that a leader's silence would tell much later that it is gone. An early election may be
  * lost, as any other, on machines that have no time for it: then there is the ordinary one.
  */
+@Suite.Quorum
 class EarlyElectionTest {
   @TempDir Path folder;
   private Cluster cluster;

@@ -2,6 +2,7 @@ package dev.rowan.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+@Suite.Ci
 class HostAddressesTest {
   private static final InetAddress LIVE = InetAddress.ofLiteral("127.0.0.1");
   private static final InetAddress DEAD = InetAddress.ofLiteral("127.0.0.2");

@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.files.RaftFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A copy of a leader's store takes so long that entries of the next leader are faster. */
+@Suite.Ci
 class LateCopyTest {
   private static final RaftConfig.Limits LONG_LOG = log(1_000);
   private static final RaftConfig.Limits SHORT_LOG = log(5);

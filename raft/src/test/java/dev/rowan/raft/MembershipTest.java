@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
 import java.net.InetAddress;
@@ -18,6 +19,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Ci
 class MembershipTest {
   /** Of the log little is kept, so that who was away needs a snapshot. */
   private static final RaftConfig.Limits SHORT_LOG =

@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Folders that released versions wrote. */
+@Suite.Ci
 class OlderVersionTest {
   @TempDir Path folder;
 

@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Suite;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Followers of version 0.1, which stream their proposals to the leader. Written byte by byte, as
  * that version writes them.
  */
+@Suite.Ci
 class ProposalStreamsTest {
   private static final byte HELLO = 1;
   private static final byte STREAM = 6;

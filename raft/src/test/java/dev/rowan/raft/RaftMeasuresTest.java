@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What members count and time. */
+@Suite.Quorum
 class RaftMeasuresTest {
   /** Of the log little is kept, so that who joins needs a whole state. */
   private static final RaftConfig.Limits SHORT_LOG =

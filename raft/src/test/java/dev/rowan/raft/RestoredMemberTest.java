@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member that begins with a state, among others that were given none. */
+@Suite.Ci
 class RestoredMemberTest {
   /** The members answer each other within two heartbeats, also on a busy machine. */
   private static final RaftConfig.Timing SLOW_HEARTBEATS =

@@ -3,6 +3,7 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three members, each of which gets two megabytes in a second. */
+@Suite.Quorum
 class SlowNetworkTest {
   private static final long BYTES_PER_SECOND = 2_000_000;
 

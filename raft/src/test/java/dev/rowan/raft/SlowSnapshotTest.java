@@ -3,12 +3,14 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log moves on while a large store is copied. */
+@Suite.Quorum
 class SlowSnapshotTest {
   /** The state is persisted every 20 entries, and then old ones are deleted. */
   private static final RaftConfig.Limits SHORT_LOG =

@@ -3,12 +3,14 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.files.RaftFolder;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot is as large as the store, and on the same disk as the log. */
+@Suite.Quorum
 class SnapshotRoomTest {
   private static final RaftConfig.Limits SHORT_LOG = shortLog(1 << 20);
 

@@ -12,6 +12,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.quorum.forward.CommandRelay;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.raft.Peer;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A quorum of one member. */
+@Suite.Ci
 final class QuorumLogTest extends RevisionLogContract {
   private static final long CLUSTER = 0x77;
   private static final int PORT = Ports.free();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import dev.rowan.api.http.RawConnection;
 import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.harness.Suite;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -186,6 +187,7 @@ class HttpServerTest {
 
   /** The watcher falls behind instead of filling memory, and gets everything in the end. */
   @Test
+  @Suite.Ci
   void aStreamThatIsNotReadHoldsNothingUp() throws Exception {
     int puts = 100;
     try (var watch = connect()) {

@@ -3,6 +3,7 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Exec;
+import dev.rowan.harness.Suite;
 import io.netty.channel.epoll.Epoll;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
  * Repeats tests of the ports and of whole servers without epoll, as on macOS. Netty chooses its
  * transport once, so they run in another JVM.
  */
+@Suite.Ci
 final class NioTransportTest {
   private static final List<String> TESTS =
       List.of(

@@ -8,6 +8,7 @@ import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three stores, each over its own file, that are one. */
+@Suite.Ci
 class QuorumStoreTest {
 
   /** A log that is soon short of what a member that was away has missed. */

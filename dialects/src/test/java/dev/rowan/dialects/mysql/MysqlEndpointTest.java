@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.Suite;
 import io.netty.pkitesting.CertificateBuilder;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Endpoints of the Go driver at a server with a self-signed certificate. */
+@Suite.Ci
 final class MysqlEndpointTest {
   @BeforeAll
   static void create() throws SQLException {

@@ -3,12 +3,14 @@ package dev.rowan.dialects.mysql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.harness.Suite;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the log concludes from a server's error, or from its silence. */
+@Suite.Ci
 final class MysqlErrorsTest {
   private static final MysqlErrors ERRORS = new MysqlErrors();
 

@@ -9,6 +9,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A primary and its replica that change roles. */
+@Suite.Databases
 final class MysqlFailoverTest {
   /** Time after which Kubernetes' controllers lose their leadership. */
   private static final Duration BACK_MAX = Duration.ofSeconds(10);

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.server.ServerKineContract;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@Suite.Ci
 final class MysqlKineTest extends ServerKineContract {
   private final String database = Server.newDatabase();
 

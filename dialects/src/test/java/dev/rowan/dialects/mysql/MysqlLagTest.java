@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.harness.Suite;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
+@Suite.Databases
 final class MysqlLagTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final long STANDSTILL = MysqlLag.STANDSTILL_MAX.toNanos();

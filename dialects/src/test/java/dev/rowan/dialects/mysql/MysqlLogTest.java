@@ -16,6 +16,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.Scanned;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+@Suite.Ci
 final class MysqlLogTest extends ServerLogContract {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlLogTest.class);
 

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.server.OwnershipContract;
 import dev.rowan.dialects.server.ServerDatabase;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
+@Suite.Ci
 final class MysqlOwnershipTest extends OwnershipContract {
   private final String database = Server.newDatabase();
 

@@ -7,6 +7,7 @@ import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.PasswordFile;
+import dev.rowan.harness.Suite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Databases
 final class MysqlPasswordTest {
   @TempDir Path folder;
 

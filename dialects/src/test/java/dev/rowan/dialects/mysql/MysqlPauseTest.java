@@ -11,6 +11,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Scanned;
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,6 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** An instance stands still in the middle of a batch of several packets. */
+@Suite.Databases
 final class MysqlPauseTest {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlPauseTest.class);
 

@@ -10,10 +10,12 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Tests that need a server with settings of its own. */
+@Suite.Databases
 final class MysqlRestartTest {
   private static RevisionLog open(MariaDbServer server) throws LogException {
     return Server.open("127.0.0.1:" + server.port(), "rowan", Server.login("root", ""));

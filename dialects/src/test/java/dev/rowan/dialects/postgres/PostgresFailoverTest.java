@@ -8,6 +8,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** After a failover, writes go on as soon as a server accepts them. */
 @Timeout(120)
+@Suite.Databases
 final class PostgresFailoverTest {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresFailoverTest.class);
 

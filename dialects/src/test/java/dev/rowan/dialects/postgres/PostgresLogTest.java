@@ -14,6 +14,7 @@ import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -28,9 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Suite.Ci
 final class PostgresLogTest extends ServerLogContract {
-  PostgresLogTest() {
-    super(Server.newDatabase());
+  PostgresLogTest() throws SQLException, LogException {
+    super(Server.newStore());
   }
 
   @Override

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.server.OwnershipContract;
 import dev.rowan.dialects.server.ServerDatabase;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
+@Suite.Ci
 final class PostgresOwnershipTest extends OwnershipContract {
   private final String database = Server.newDatabase();
 

@@ -9,9 +9,11 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import org.junit.jupiter.api.Test;
 
 /** Stops and starts the server of an open log. */
+@Suite.Ci
 final class PostgresRestartTest {
   @Test
   void stoppedServerIsUnavailableAndServesAgain() throws Exception {

@@ -8,6 +8,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.harness.Suite;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** M-10: the size of a store, also when the server's statistics are old. */
+@Suite.Databases
 final class PostgresSpaceTest {
   private static final int ROWS = 10_000;
 

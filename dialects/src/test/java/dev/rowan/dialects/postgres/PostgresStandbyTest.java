@@ -9,6 +9,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Repeating;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.harness.Suite;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * synchronous_commit on, which the tests' server switches off.
  */
 @Timeout(120)
+@Suite.Databases
 final class PostgresStandbyTest {
   private static final String STANDBY = "wait_event = 'SyncRep'";
   private static final String LOCK = "wait_event_type = 'Lock'";

@@ -12,6 +12,7 @@ import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator's timeouts end short statements, but not Rowan's long work. */
 @Timeout(120)
+@Suite.Databases
 final class PostgresTimeoutsTest {
   private final String database = Server.newDatabase();
   private RevisionLog log;

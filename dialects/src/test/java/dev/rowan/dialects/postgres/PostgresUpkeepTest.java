@@ -12,6 +12,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.Repeating;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.ServerLogContract;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** An operator's maintenance of the tables, and rows that the server can't store. */
 @Timeout(300)
+@Suite.Databases
 final class PostgresUpkeepTest {
   private final String database = Server.newDatabase();
   private RevisionLog log;

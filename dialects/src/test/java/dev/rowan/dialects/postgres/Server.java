@@ -18,6 +18,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Server {
   private static final AtomicInteger DATABASES = new AtomicInteger();
 
+  private static final String TEMPLATE = "migrated";
+  private static boolean hasTemplate;
+
   private Server() {}
 
   static String host() {
@@ -26,6 +29,19 @@ final class Server {
 
   static String newDatabase() {
     return "test" + DATABASES.incrementAndGet();
+  }
+
+  /** Creates a database with an empty store. Copying one takes less time than migrating it. */
+  static String newStore() throws SQLException, LogException {
+    synchronized (Server.class) {
+      if (!hasTemplate) {
+        open(TEMPLATE).close();
+        hasTemplate = true;
+      }
+    }
+    String name = newDatabase();
+    execute("postgres", "CREATE DATABASE " + name + " TEMPLATE " + TEMPLATE);
+    return name;
   }
 
   static Map<String, String> login() {

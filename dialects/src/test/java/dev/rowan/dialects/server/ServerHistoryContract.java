@@ -29,7 +29,7 @@ public abstract class ServerHistoryContract extends FillingContract {
   protected final String database;
 
   /**
-   * @param database the database of this test, which doesn't exist
+   * @param database the database of this test, which doesn't exist or has an empty store
    */
   protected ServerHistoryContract(String database) {
     this.database = database;

@@ -37,7 +37,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
 
   /**
-   * @param database the database of this test, which doesn't exist
+   * @param database the database of this test, which doesn't exist or has an empty store
    */
   protected ServerLogContract(String database) {
     super(database);

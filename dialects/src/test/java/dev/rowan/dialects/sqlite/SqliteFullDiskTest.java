@@ -18,6 +18,7 @@ import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.Required;
 import dev.rowan.harness.SmallDisk;
+import dev.rowan.harness.Suite;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log on a file system of 4 MB. Needs root. */
+@Suite.Ci
 final class SqliteFullDiskTest {
   @AutoClose private final SmallDisk disk = SmallDisk.mount(4);
   private final Path folder = disk.folder();

@@ -1,8 +1,14 @@
 package dev.rowan.fuzz;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.sun.management.ThreadMXBean;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.lang.management.ManagementFactory;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,11 +19,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Requires a parser to read any input, or to reject it with a documented error. Time and memory
- * must be proportional to the input's size. Jazzer derives the inputs from the samples.
+ * must be proportional to the input's size. The quick suite reads the samples, and the long one
+ * lets Jazzer derive inputs from them.
  *
  * <ul>
- *   <li>{@code -Drowan.fuzz.seconds=600} runs each target for longer.
- *   <li>{@code -Drowan.fuzz.seed=2} makes other inputs.
+ *   <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
  *   <li>{@code -Drowan.fuzz.input=FILE} reads only the input that a failure named.
  * </ul>
  */
@@ -63,16 +69,39 @@ public abstract class FuzzContract {
   }
 
   @Test
+  void everySampleIsReadOrRejected() throws Exception {
+    List<byte[]> inputs = inputs();
+    assertThat(inputs).isNotEmpty();
+    for (byte[] input : inputs) {
+      check(input);
+    }
+  }
+
+  @Test
+  @Suite.Fuzz
   void everyInputIsReadOrRejected() throws Exception {
     JazzerRun jazzer = new JazzerRun(this, HANGING);
     String input = System.getProperty("rowan.fuzz.input");
     if (input == null) {
-      int seconds = Integer.parseInt(System.getProperty("rowan.fuzz.seconds", "0"));
-      int seed = Integer.parseUnsignedInt(System.getProperty("rowan.fuzz.seed", "1"));
-      jazzer.fuzz(seed, Duration.ofSeconds(seconds));
+      int seconds = Integer.parseInt(System.getProperty("rowan.fuzz.seconds", "20"));
+      jazzer.fuzz(Long.hashCode(Seed.get()), Duration.ofSeconds(seconds));
     } else {
       jazzer.repeat(Path.of(input));
     }
+  }
+
+  /** The samples, and the inputs that once failed: the resources in {@code CLASSInputs}. */
+  final List<byte[]> inputs() throws Exception {
+    List<byte[]> inputs = new ArrayList<>(samples());
+    URL kept = getClass().getResource(getClass().getSimpleName() + "Inputs");
+    if (kept != null) {
+      try (Stream<Path> files = Files.list(Path.of(kept.toURI()))) {
+        for (Path file : files.sorted().toList()) {
+          inputs.add(Files.readAllBytes(file));
+        }
+      }
+    }
+    return inputs;
   }
 
   /**

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.File;
 import java.io.IOException;
-import java.net.URISyntaxException;
-import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,13 +20,8 @@ import java.util.stream.Stream;
 /**
  * Runs Jazzer on one target, in a JVM of its own: Jazzer fuzzes only one target in a process, and
  * its agent would change the classes of other tests. It writes only to {@code target/fuzz/CLASS}.
- *
- * <p>Only a long run is guided by coverage, because the agent takes about 6 s of CPU to start.
  */
 final class JazzerRun {
-  /** Inputs in a short run. A fixed count gives the same inputs on every machine. */
-  private static final int INPUTS = 1_000;
-
   /** Where Jazzer's log begins to describe an exception or a timeout. */
   private static final Pattern FINDING = Pattern.compile("== Java Exception|ALARM: ");
 
@@ -56,18 +49,17 @@ final class JazzerRun {
     this.folder = Path.of("target", "fuzz", target.getClass().getSimpleName()).toAbsolutePath();
   }
 
-  /** Fuzzes for the given time. Zero selects a short run. */
+  /** Fuzzes for the given time, or until an input fails. */
   void fuzz(int seed, Duration time) throws Exception {
     Path corpus = emptied("corpus");
-    List<byte[]> samples = new ArrayList<>(target.samples());
-    samples.addAll(keptInputs());
+    List<byte[]> samples = target.inputs();
     for (int i = 0; i < samples.size(); i++) {
       Files.write(corpus.resolve("sample-" + i), samples.get(i));
     }
     List<String> arguments = new ArrayList<>();
     arguments.add("-seed=" + Integer.toUnsignedString(seed));
-    arguments.add(time.isZero() ? "-runs=" + INPUTS : "-max_total_time=" + time.toSeconds());
-    // Keeps the samples that reach no new code. Without coverage, that is all of them.
+    arguments.add("-max_total_time=" + time.toSeconds());
+    // Keeps the samples that reach no new code.
     arguments.add("-keep_seed=1");
     // Reading the corpus again every second would make the inputs depend on the clock.
     arguments.add("-reload=0");
@@ -75,24 +67,12 @@ final class JazzerRun {
       arguments.add("-dict=" + dictionary());
     }
     arguments.add(corpus.toString());
-    run(!time.isZero(), arguments);
+    run(arguments);
   }
 
   /** Reads one input, within the same limits. */
   void repeat(Path input) throws Exception {
-    run(false, List.of(input.toAbsolutePath().toString()));
-  }
-
-  /** Returns the inputs that once failed: the resources in the folder {@code CLASSInputs}. */
-  private List<byte[]> keptInputs() throws IOException, URISyntaxException {
-    URL kept = target.getClass().getResource(target.getClass().getSimpleName() + "Inputs");
-    List<byte[]> inputs = new ArrayList<>();
-    if (kept != null) {
-      for (Path file : files(Path.of(kept.toURI()))) {
-        inputs.add(Files.readAllBytes(file));
-      }
-    }
-    return inputs;
+    run(List.of(input.toAbsolutePath().toString()));
   }
 
   /** Writes the target's tokens in libFuzzer's format. */
@@ -103,12 +83,11 @@ final class JazzerRun {
     return Files.write(folder.resolve("tokens"), lines.toList());
   }
 
-  private void run(boolean guided, List<String> arguments)
-      throws IOException, InterruptedException {
+  private void run(List<String> arguments) throws IOException, InterruptedException {
     Path work = emptied("work");
     Path log = folder.resolve("jazzer.log");
     Process jazzer =
-        new ProcessBuilder(command(work, guided, arguments))
+        new ProcessBuilder(command(work, arguments))
             .directory(work.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -122,13 +101,11 @@ final class JazzerRun {
     }
   }
 
-  private List<String> command(Path work, boolean guided, List<String> arguments) {
+  private List<String> command(Path work, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(
-            // A short run ends before the optimising compiler pays off.
-            "-XX:TieredStopAtLevel=" + (guided ? 4 : 1),
             "-XX:+UseSerialGC",
             "-Xmn32m",
             "-XX:-OmitStackTraceInFastThrow",
@@ -145,7 +122,7 @@ final class JazzerRun {
             "--target_class=" + JazzerTarget.class.getName(),
             "-timeout=" + timeout.toSeconds(),
             "-artifact_prefix=" + folder + File.separator));
-    command.addAll(guided ? GUIDED : List.of("--nohooks"));
+    command.addAll(GUIDED);
     command.addAll(arguments);
     return command;
   }
@@ -166,7 +143,7 @@ final class JazzerRun {
     }
     Path input = Path.of(written.group(1));
     return """
-    repeat it with ./mvnw test -Dtest=%s -Dsurefire.failIfNoSpecifiedTests=false -Drowan.fuzz.input=%s
+    repeat it with ./mvnw test -Dtest=%s -Drowan.fuzz.input=%s
     %s
     The input in Base64: %s\
     """
@@ -187,11 +164,5 @@ final class JazzerRun {
       }
     }
     return Files.createDirectories(emptied);
-  }
-
-  private static List<Path> files(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
-      return files.sorted().toList();
-    }
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.rowan.harness.Suite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +12,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** A short run finds each kind of fault, and names the input. */
+/** A run finds each kind of fault, and names the input. */
+@Suite.Fuzz
 class JazzerRunTest {
   private static final Duration PATIENT = Duration.ofSeconds(20);
 
@@ -19,7 +21,7 @@ class JazzerRunTest {
   void undocumentedErrorIsFoundByMutationAndRepeated() {
     JazzerRun jazzer = new JazzerRun(new Throwing(), PATIENT);
 
-    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
 
     assertThat(failure).hasMessageContaining("IllegalStateException: planted");
     Path input = input(failure);
@@ -32,7 +34,7 @@ class JazzerRunTest {
   void keptInputIsReadAgainWithinTheLimitOnMemory() {
     JazzerRun jazzer = new JazzerRun(new Greedy(), PATIENT);
 
-    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
 
     assertThat(failure).hasMessageContaining("of memory");
     assertThat(input(failure)).hasContent("an input that once failed");
@@ -42,7 +44,7 @@ class JazzerRunTest {
   void inputThatNeverEndsIsNamedWithItsStack() {
     JazzerRun jazzer = new JazzerRun(new Hanging(), Duration.ofSeconds(1));
 
-    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ZERO));
+    Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
 
     assertThat(failure).hasMessageContainingAll("timeout", "Hanging.read");
     assertThat(input(failure)).exists();

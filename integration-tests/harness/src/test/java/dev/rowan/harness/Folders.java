@@ -85,7 +85,7 @@ public final class Folders {
   }
 
   /** Copies a folder with the owners and permissions of its files. */
-  static void copy(Path from, Path to) {
+  public static void copy(Path from, Path to) {
     Exec.output("cp", "-RPp", from.toString(), to.toString());
   }
 

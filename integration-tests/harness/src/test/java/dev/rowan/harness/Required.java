@@ -7,7 +7,8 @@ public final class Required {
   private Required() {}
 
   /**
-   * Returns the exception to throw. It fails the test under {@code -Pfull}, and skips it otherwise.
+   * Returns the exception to throw. It fails the test under {@code -Pfull}, which CI uses, and
+   * skips it otherwise.
    */
   public static RuntimeException missing(String problem) {
     return Boolean.getBoolean("rowan.full")

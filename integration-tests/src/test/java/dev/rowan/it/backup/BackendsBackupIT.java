@@ -7,8 +7,9 @@ import dev.rowan.harness.Exec;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each backend writes an archive, passes its drill, and is filled from the archive. */
+@Suite.Backup
 final class BackendsBackupIT {
   private static final long LEASE = 7;
 
@@ -72,14 +74,15 @@ final class BackendsBackupIT {
     assertThat(server.process().terminate()).isZero();
 
     String endpoint = Rowan.newFile();
-    assertThat(run("restore", url(), "--endpoint=" + endpoint))
+    assertThat(Embedded.output("restore", url(), "--endpoint=" + endpoint))
         .contains("1 leases, 1 users, 1 roles");
 
     assertThat(content(kept(Rowan.over(endpoint)))).isEqualTo(expected);
-    assertThat(run("backup", "list", url())).contains("GENERATION", "000001-");
-    assertThat(run("backup", "verify", url())).contains(": ok from ");
+    assertThat(Embedded.output("backup", "list", url())).contains("GENERATION", "000001-");
+    assertThat(Embedded.output("backup", "verify", url())).contains(": ok from ");
     String file = folder.resolve("exported.db").toString();
-    assertThat(run("export", file, "--backup-url=" + url(), "--at=5")).contains("revision 5");
+    assertThat(Embedded.output("export", file, "--backup-url=" + url(), "--at=5"))
+        .contains("revision 5");
     String etcdutl = GoBinaries.path(GoProgram.ETCDUTL).toString();
     assertThat(Exec.output(etcdutl, "snapshot", "status", file, "-w", "json"))
         .contains("\"revision\":5");
@@ -146,7 +149,8 @@ final class BackendsBackupIT {
     List<Server> restored = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       Path home = Server.newFolder("restored-member");
-      run("restore", url(), "--name=m" + i, cluster, "--data-dir=" + home.resolve("data"));
+      Embedded.output(
+          "restore", url(), "--name=m" + i, cluster, "--data-dir=" + home.resolve("data"));
       restored.add(
           kept(
               Rowan.member(
@@ -157,12 +161,6 @@ final class BackendsBackupIT {
     restored.forEach(member -> member.process().awaitReady());
     assertThat(content(restored.getFirst())).isEqualTo(expected);
     Archived.awaitBy(Server.leader(restored));
-  }
-
-  private static String run(String... arguments) {
-    ServerProcess command = Rowan.command(List.of(arguments));
-    assertThat(command.awaitExit()).as(command.log()).isZero();
-    return command.log();
   }
 
   private static void fill(Server server, String prefix) {

@@ -8,7 +8,9 @@ import com.google.protobuf.ByteString;
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.S3Server;
+import dev.rowan.harness.Seed;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Scrape;
@@ -51,6 +53,7 @@ import org.junit.jupiter.api.Test;
  * Backups into a real S3 server. {@code -Drowan.backup.rounds=100} lengthens the random run, and
  * {@code -Drowan.seed} repeats its choices.
  */
+@Suite.Ci
 final class S3BackupIT {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 
@@ -184,10 +187,10 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Seeds
   void everyRestoreEqualsTheStoreThroughKillsAndFaults() throws Exception {
-    long seed = Long.getLong("rowan.seed", System.nanoTime());
+    long seed = Seed.get();
     int rounds = Integer.getInteger("rowan.backup.rounds", 4);
-    System.out.println("seed " + seed);
     Random random = new Random(seed);
     Server server = start("--restore-if-empty");
     Counter counter = new Counter();
@@ -296,6 +299,7 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Backup
   void emptyServerWaitsForItsBucketAndAFullOneDoesNot() throws Exception {
     relay.set(Relay.Fault.RESET);
     Server server = launch(S3Server.ADMIN, "--restore-if-empty");
@@ -319,6 +323,7 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Backup
   void missingPermissionsAndWrongSettingsAreNamed() {
     awaitLog(launch(S3Server.READER), "lack the permission s3:PutObject on " + url);
     awaitLog(launch(S3Server.WRITER), "lack the permission s3:ListBucket on " + url);
@@ -331,6 +336,7 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Backup
   void largeEncryptedArchiveGoesOverTlsInParts() throws Exception {
     Random random = new Random(1);
     byte[] bytes = new byte[1 << 20];
@@ -369,6 +375,7 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Backup
   void uploadThatACrashInterruptedIsAborted() {
     Server server = start();
     Archived.awaitBy(server);
@@ -392,6 +399,7 @@ final class S3BackupIT {
 
   /** This S3 server has no KMS, so the test reads the request. */
   @Test
+  @Suite.Backup
   void kmsKeyIsSentToTheServer() {
     var _ = start("--backup-s3-kms-key-id=alias/rowan");
 

@@ -2,8 +2,8 @@ package dev.rowan.it.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.GoProgram;
-import dev.rowan.it.clients.Program;
+import dev.rowan.harness.Exec;
+import dev.rowan.it.Helm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,21 +30,21 @@ final class Chart {
     }
   }
 
-  static Program lint(String values) {
+  static Exec lint(String values) {
     return helm("lint", FOLDER.toString(), "--strict", "--values", file(values));
   }
 
   /** What is rendered with values, and with some that count before them: {@code a.b=c}. */
-  static Program template(String values, String... set) {
+  static Exec template(String values, String... set) {
     return release("template", values, set);
   }
 
   /** Likewise, with what an installation ends with: nothing is installed. */
-  static Program notes(String values, String... set) {
+  static Exec notes(String values, String... set) {
     return release("install", values, set);
   }
 
-  private static Program release(String command, String values, String... set) {
+  private static Exec release(String command, String values, String... set) {
     List<String> arguments =
         new ArrayList<>(
             List.of(
@@ -62,7 +62,7 @@ final class Chart {
 
   /** Likewise, taken apart. */
   static List<Rendered> render(String values, String... set) {
-    Program rendered = template(values, set);
+    Exec rendered = template(values, set);
     assertThat(rendered.status()).as(rendered.output()).isZero();
     return Rendered.all(rendered.output());
   }
@@ -74,8 +74,10 @@ final class Chart {
     return found.getFirst();
   }
 
-  private static Program helm(String... arguments) {
-    return Program.run(GoProgram.HELM, "", List.of(arguments));
+  private static Exec helm(String... arguments) {
+    return Exec.run(
+        Stream.concat(Stream.of(Helm.program().toString()), Stream.of(arguments))
+            .toArray(String[]::new));
   }
 
   private static String file(String values) {

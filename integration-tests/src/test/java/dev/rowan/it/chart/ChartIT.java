@@ -2,10 +2,11 @@ package dev.rowan.it.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
-import dev.rowan.it.clients.Program;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The Helm chart makes what Helm, Kubernetes and Rowan take, and says what is wrong with values.
  */
+@Suite.Packages
 final class ChartIT {
   private static final String VALUES = "dev.rowan.it.chart.Chart#values";
 
@@ -48,7 +50,7 @@ final class ChartIT {
   @ParameterizedTest
   @MethodSource(VALUES)
   void helmHasNothingToSay(String values) {
-    Program lint = Chart.lint(values);
+    Exec lint = Chart.lint(values);
 
     assertThat(lint.status()).as(lint.output()).isZero();
     assertThat(lint.output()).contains("0 chart(s) failed").doesNotContain("[WARNING]", "[ERROR]");
@@ -71,7 +73,7 @@ final class ChartIT {
         "image.digest=latest | digest | pattern",
       })
   void whatTheSchemaDoesNotKnowIsRejected(String set, String name, String expected) {
-    Program rejected = Chart.template(DATABASE, set);
+    Exec rejected = Chart.template(DATABASE, set);
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
     assertThat(rejected.output()).contains(name, expected);
@@ -95,7 +97,7 @@ final class ChartIT {
         "extraArgs[0]=--force-new-cluster | extraArgs has --force-new-cluster",
       })
   void valuesThatContradictEachOtherAreNamed(String set, String message) {
-    Program rejected = Chart.template(DATABASE, set);
+    Exec rejected = Chart.template(DATABASE, set);
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
     assertThat(rejected.output()).contains(message).containsPattern("expected|needs");
@@ -103,7 +105,7 @@ final class ChartIT {
 
   @Test
   void addressesOfVersionSixStandInBrackets() {
-    Program rendered = Chart.template(DATABASE, "listenAddress=[::]");
+    Exec rendered = Chart.template(DATABASE, "listenAddress=[::]");
 
     assertThat(rendered.status()).as(rendered.output()).isZero();
     assertThat(rendered.output())
@@ -233,7 +235,7 @@ final class ChartIT {
 
   @Test
   void notesSayWhatIsMissing() {
-    Program notes = Chart.notes(QUORUM, "replicas=4");
+    Exec notes = Chart.notes(QUORUM, "replicas=4");
 
     assertThat(notes.status()).as(notes.output()).isZero();
     assertThat(notes.output())
@@ -252,7 +254,7 @@ final class ChartIT {
   @Test
   void kubernetesTakesWhatIsRendered() throws Exception {
     List<String> types = new ArrayList<>();
-    try (Server store = Rowan.overSqlite();
+    try (Server store = Embedded.overSqlite();
         KubeApiserver apiserver = KubeApiserver.start(store);
         Kubernetes kubernetes = Kubernetes.connect(apiserver)) {
       assertThat(kubernetes.warnedNamespace(Chart.NAMESPACE).statusCode()).isEqualTo(201);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import dev.rowan.harness.Exec;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcdctl;
 import dev.rowan.it.Launcher;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * Follows the quorum's runbooks in the chart's README, with the flags that Helm renders. The test
  * stands in for Kubernetes: it does to its {@link Pods} what each command of kubectl would do.
  */
+@Suite.Packages
 final class ChartRunbooksIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
   private static final Pattern SET = Pattern.compile("--set (\\S+)");

@@ -8,8 +8,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rowan.harness.CondaPackages;
 import dev.rowan.harness.ServerProcess;
-import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
+import dev.rowan.it.Helm;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
 import java.io.IOException;
@@ -100,9 +100,7 @@ final class Cluster implements AutoCloseable {
     String rowan = "rowan() { '" + Launcher.script() + "' \"$@\"; }; ";
     ProcessBuilder shell = new ProcessBuilder("bash", "-o", "pipefail", "-c", rowan + command);
     Map<String, String> env = shell.environment();
-    env.put(
-        "PATH",
-        programs + ":" + GoBinaries.path(GoProgram.HELM).getParent() + ":" + env.get("PATH"));
+    env.put("PATH", programs + ":" + Helm.program().getParent() + ":" + env.get("PATH"));
     env.put("KUBECONFIG", kubeconfig().toString());
     env.put("KUBECACHEDIR", apiserver.folder().resolve("cache").toString());
     env.put("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + store.port());

@@ -3,9 +3,10 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.net.tls.Authority;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Kamaji and K3s ask of their store, except what kube-apiserver does. */
+@Suite.Ci
 final class ControlPlanesIT {
   private static final List<String> TENANTS = List.of("blue", "green");
 
@@ -60,7 +62,7 @@ final class ControlPlanesIT {
     String url = "https://127.0.0.1:" + Ports.free();
     X509Bundle root = authority.client("root");
     try (Server _ =
-        Rowan.overSqlite(
+        Embedded.overSqlite(
             "--listen-client-urls=" + url,
             "--advertise-client-urls=" + url,
             "--cert-file=" + pair.get(0),
@@ -106,7 +108,7 @@ final class ControlPlanesIT {
   @Test
   void bootstrapDataIsCreatedOnceAndReplacedByComparing() {
     String key = "/bootstrap/5f1d";
-    try (Server server = Rowan.overSqlite();
+    try (Server server = Embedded.overSqlite();
         Client client = server.client()) {
       assertThat(bootstrap(client)).isEmpty();
 

@@ -3,6 +3,7 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rowan over databases that ask for certificates. */
+@Suite.Databases
 final class DatabaseTlsIT {
   @TempDir private Path folder;
 

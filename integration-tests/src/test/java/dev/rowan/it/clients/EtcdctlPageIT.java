@@ -2,7 +2,8 @@ package dev.rowan.it.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * server. Write a new section without output: each command then fails with what it printed, ready
  * to be checked and filled in.
  */
+@Suite.Clients
 class EtcdctlPageIT {
   private static final Path PAGE = Path.of("src/test/resources/etcdctl.md");
   private static final String COMMAND = "$ ";
@@ -39,7 +41,7 @@ class EtcdctlPageIT {
   void everyCommandPrintsWhatThePageSays() throws IOException {
     List<Step> steps = steps(Files.readAllLines(PAGE));
     assertThat(steps).hasSizeGreaterThan(50);
-    try (Server server = Rowan.overSqlite()) {
+    try (Server server = Embedded.overSqlite()) {
       Terminal terminal = new Terminal(server);
       for (Step step : steps) {
         String documented = String.join("\n", step.output());

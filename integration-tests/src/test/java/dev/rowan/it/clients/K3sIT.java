@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** K3s reaches its datastore through kine's packages. */
+@Suite.Clients
 final class K3sIT {
   @TempDir Path files;
 
@@ -33,7 +36,7 @@ final class K3sIT {
 
   @Test
   void itIsReachedOverHttp() {
-    try (Server server = Rowan.overSqlite()) {
+    try (Server server = Embedded.overSqlite()) {
       check("-endpoint", "http://127.0.0.1:" + server.port());
     }
   }
@@ -51,7 +54,7 @@ final class K3sIT {
     flags.add("--cert-file=" + own.get(0));
     flags.add("--key-file=" + own.get(1));
     flags.add("--trusted-ca-file=" + ca);
-    try (Server _ = Rowan.overSqlite(flags.toArray(String[]::new))) {
+    try (Server _ = Embedded.overSqlite(flags.toArray(String[]::new))) {
       check(
           "-endpoint",
           url,
@@ -120,7 +123,7 @@ final class K3sIT {
   @Test
   void itIsReachedOverAUnixSocket() {
     String url = "unix://" + files.resolve("s");
-    try (Server _ = Rowan.overSqlite("--listen-client-urls=" + url)) {
+    try (Server _ = Embedded.overSqlite("--listen-client-urls=" + url)) {
       check("-endpoint", url);
     }
   }

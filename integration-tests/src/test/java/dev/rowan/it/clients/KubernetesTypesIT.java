@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
 /** Rowan decodes every kind of the newest Kubernetes as Kubernetes' own types do. */
+@Suite.Clients
 final class KubernetesTypesIT {
   @Test
   void tableOfTypesIsThatOfKubernetes() throws IOException {

@@ -8,10 +8,12 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.base.kubernetes.Manifests;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
@@ -32,6 +34,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
 /** A real kube-apiserver serves what Rowan prints, and takes Rowan's manifests. */
+@Suite.Clients
 final class ManifestsIT {
   private static final Duration DEFINED_MAX = Duration.ofSeconds(30);
 
@@ -43,13 +46,9 @@ final class ManifestsIT {
 
   private static final Pattern SHOW = Pattern.compile("`rowan (show --namespace shop --at [^`]*)`");
 
-  /** Time from the wanted moment to the accident. The history stores one time a second. */
-  private static final Duration EARLIER =
-      Duration.ofSeconds(Long.getLong("rowan.history.seconds", 2));
-
   @Test
   void kubernetesTakesTheManifestsOfWhatItStored() throws Exception {
-    try (Server server = Rowan.overSqlite();
+    try (Server server = Embedded.overSqlite();
         KubeApiserver apiserver = KubeApiserver.start(server);
         KubernetesApi api = KubernetesApi.connect(apiserver);
         Client client = server.client()) {
@@ -74,7 +73,7 @@ final class ManifestsIT {
   /** As docs/history.md says, after a compaction: in its last state, then in an earlier one. */
   @Test
   void deletedNamespaceComesBack() throws Exception {
-    try (Server server = Rowan.overSqlite("--history-retention=24h");
+    try (Server server = Embedded.overSqlite("--history-retention=24h");
         KubeApiserver apiserver = KubeApiserver.start(server);
         KubernetesApi api = KubernetesApi.connect(apiserver);
         Client client = server.client()) {
@@ -96,7 +95,7 @@ final class ManifestsIT {
           .containsExactlyElementsOf(before);
 
       Instant moment = Instant.now();
-      await().forever().until(() -> Instant.now().isAfter(moment.plus(EARLIER)));
+      await().until(() -> isAfter(moment, server, client));
       spoilConfigMap(api);
       loseShop(kubectl, client);
 
@@ -105,6 +104,16 @@ final class ManifestsIT {
       assertThat(manifests(stored(client), ManifestsIT::isInShop))
           .containsExactlyElementsOf(before);
     }
+  }
+
+  /** Whether the history dates a new write after the moment. It stores one time a second. */
+  private static boolean isAfter(Instant moment, Server server, Client client) {
+    String value = "written at " + System.nanoTime();
+    client.kv().put(Requests.put("/tick", value).build());
+    String url = "--endpoints=http://127.0.0.1:" + server.port();
+    return !Embedded.command(List.of("show", "/tick", "--at=" + moment, url))
+        .output()
+        .contains(value);
   }
 
   private static void spoilConfigMap(KubernetesApi api) throws Exception {

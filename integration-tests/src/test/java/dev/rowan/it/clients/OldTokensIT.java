@@ -8,8 +8,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.cases.JwtCases;
@@ -47,6 +48,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 /** what becomes of calls whose token has ended, or is older than the auth store. */
+@Suite.Ci
 final class OldTokensIT {
   private static Channel bearing(Client client, String token) {
     Metadata headers = new Metadata();
@@ -70,7 +72,7 @@ final class OldTokensIT {
 
   @Test
   void anAdministratorWhosePasswordWasChangedMustLogInAgain() {
-    try (Server server = Rowan.overSqlite("--bcrypt-cost=4", JwtCases.flag());
+    try (Server server = Embedded.overSqlite("--bcrypt-cost=4", JwtCases.flag());
         Client client = server.client()) {
       var auth = AuthGrpc.newBlockingStub(client.channel());
       addRoot(auth, "root");
@@ -108,7 +110,7 @@ final class OldTokensIT {
   void whoeverWaitsWithATokenThatEndsLeavesNoKeyBehind() throws Exception {
     int metrics = Ports.free();
     try (Server server =
-            Rowan.overSqlite(
+            Embedded.overSqlite(
                 "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + metrics);
         Client client = server.client()) {
       var auth = AuthGrpc.newBlockingStub(client.channel());

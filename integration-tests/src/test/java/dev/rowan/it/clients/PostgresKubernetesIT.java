@@ -1,9 +1,11 @@
 package dev.rowan.it.clients;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 /** Rowan over PostgreSQL. */
+@Suite.Ci
 final class PostgresKubernetesIT extends KubernetesContract {
   @Override
   Server start() {

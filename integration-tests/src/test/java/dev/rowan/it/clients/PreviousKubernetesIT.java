@@ -1,5 +1,6 @@
 package dev.rowan.it.clients;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -9,6 +10,7 @@ import java.io.IOException;
  * Kubernetes 1.36, which reads lists in pages. Today's kube-apiserver emulates it; {@code
  * -Drowan.kubernetes.previous=true} builds and runs the real one.
  */
+@Suite.Clients
 final class PreviousKubernetesIT extends KubernetesContract {
   @Override
   Server start() {

@@ -1,9 +1,11 @@
 package dev.rowan.it.clients;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 /** A follower of a quorum of three. */
+@Suite.Clients
 final class QuorumKubernetesIT extends KubernetesContract {
   private static final int MEMBERS = 3;
 

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /** A-9 on two instances over one database: what one issues and ends, the other knows at once. */
 @TestInstance(Lifecycle.PER_CLASS)
+@Suite.Ci
 final class SharedTokensIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
@@ -39,8 +41,8 @@ final class SharedTokensIT {
   @BeforeAll
   void start() {
     String database = PostgresServer.shared().newDatabase();
-    one = Rowan.over(database, "--name=one", "--bcrypt-cost=4");
-    other = Rowan.over(database, "--name=other", "--bcrypt-cost=4");
+    one = Embedded.over(database, "--name=one", "--bcrypt-cost=4");
+    other = Embedded.over(database, "--name=other", "--bcrypt-cost=4");
     oneClient = one.client();
     otherClient = other.client();
     var auth = AuthGrpc.newBlockingStub(oneClient.channel());

@@ -1,13 +1,15 @@
 package dev.rowan.it.clients;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import java.util.List;
 
 /** Rowan over SQLite. */
+@Suite.Ci
 final class SqliteAutoCompactionIT extends AutoCompactionContract {
   @Override
   List<Server> start(String... flags) {
-    return List.of(Rowan.overSqlite(flags));
+    return List.of(Embedded.overSqlite(flags));
   }
 }

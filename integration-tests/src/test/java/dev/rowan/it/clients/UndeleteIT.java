@@ -9,6 +9,7 @@ import com.google.common.collect.Sets;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A deleted namespace comes back by the commands of docs/history.md, with real controllers. */
+@Suite.Clients
 final class UndeleteIT {
   private static final Path PAGE = Path.of("../docs/history.md");
   private static final String FILES = "src/test/resources/undelete/";

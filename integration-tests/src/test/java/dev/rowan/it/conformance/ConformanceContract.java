@@ -2,6 +2,7 @@ package dev.rowan.it.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import dev.rowan.it.cases.AlarmCases;
 import dev.rowan.it.cases.AuthCases;
@@ -124,18 +125,21 @@ public abstract class ConformanceContract {
   }
 
   @TestFactory
+  @Suite.Ci
   Stream<DynamicTest> everyAnswerOfAFreshStoreEqualsEtcds() {
     return fresh(FRESH.stream().flatMap(List::stream))
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one)));
   }
 
   @TestFactory
+  @Suite.Ci
   Stream<DynamicTest> everyAnswerOfASmallStoreEqualsEtcds() {
     return fresh(QuotaCases.cases().stream())
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one, SMALL_QUOTA)));
   }
 
   @TestFactory
+  @Suite.Ci
   Stream<DynamicTest> everyAnswerToJsonWebTokensEqualsEtcds() {
     return fresh(JwtCases.cases().stream())
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one, JwtCases.flag())));

@@ -1,10 +1,12 @@
 package dev.rowan.it.conformance;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import java.util.Optional;
 
 /** A real etcd, which shows that the recordings are true. */
+@Suite.Etcd
 final class EtcdConformanceIT extends ConformanceContract {
   @Override
   protected Server startSubject(String... flags) {

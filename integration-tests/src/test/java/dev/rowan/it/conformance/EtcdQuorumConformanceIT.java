@@ -1,11 +1,13 @@
 package dev.rowan.it.conformance;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
 
 /** Checks that a follower of three etcd members gives the recorded answers. */
+@Suite.Etcd
 final class EtcdQuorumConformanceIT extends ConformanceContract {
   private static final int MEMBERS = 3;
 

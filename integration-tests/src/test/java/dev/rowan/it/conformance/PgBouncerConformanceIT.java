@@ -1,16 +1,15 @@
 package dev.rowan.it.conformance;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.PgBouncer;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
-/**
- * Rowan over PostgreSQL behind a PgBouncer in transaction mode. {@code -Drowan.pgbouncer.all=true}
- * adds the cases that need a new store each.
- */
+/** Rowan over PostgreSQL behind a PgBouncer in transaction mode. */
+@Suite.Databases
 final class PgBouncerConformanceIT extends ConformanceContract {
   private static final int POOL = 4;
 
@@ -28,11 +27,6 @@ final class PgBouncerConformanceIT extends ConformanceContract {
 
   @Override
   protected Server startSubject(String... flags) {
-    return Rowan.over(bouncer.endpoint(PostgresServer.shared().newDatabase()), flags);
-  }
-
-  @Override
-  protected boolean withFreshStores() {
-    return Boolean.getBoolean("rowan.pgbouncer.all");
+    return Embedded.over(bouncer.endpoint(PostgresServer.shared().newDatabase()), flags);
   }
 }

@@ -1,19 +1,15 @@
 package dev.rowan.it.conformance;
 
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over PostgreSQL. */
+@Suite.Quick
 final class PostgresConformanceIT extends ConformanceContract {
   @Override
   protected Server startSubject(String... flags) {
-    return Rowan.over(PostgresServer.shared().newDatabase(), flags);
-  }
-
-  /** {@link PostgresFreshConformanceIT} has them. */
-  @Override
-  protected boolean withFreshStores() {
-    return false;
+    return Embedded.over(PostgresServer.shared().newDatabase(), flags);
   }
 }

@@ -1,18 +1,15 @@
 package dev.rowan.it.conformance;
 
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
+@Suite.Quick
 final class SqliteConformanceIT extends ConformanceContract {
   @Override
   protected Server startSubject(String... flags) {
-    return Rowan.over(Rowan.newFile(), flags);
-  }
-
-  /** {@link SqliteFreshConformanceIT} has them. */
-  @Override
-  protected boolean withFreshStores() {
-    return false;
+    return Embedded.over(Rowan.newFile(), flags);
   }
 }

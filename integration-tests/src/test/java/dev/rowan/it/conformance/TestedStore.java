@@ -1,5 +1,6 @@
 package dev.rowan.it.conformance;
 
+import com.google.common.util.concurrent.Futures;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.AuthDisableRequest;
@@ -18,6 +19,7 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseStatus;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import java.util.stream.LongStream;
 
 /**
  * A server that runs one case after the other. {@link #clear} removes what a case left behind. Not
@@ -63,11 +65,13 @@ final class TestedStore implements AutoCloseable {
     return client.kv().range(Requests.get("\0").build()).getHeader().getRevision();
   }
 
-  /** Puts a key until the store has reached this revision. */
+  /** Puts a key until the store has reached this revision. Concurrent puts share their commits. */
   void advance(long revision) {
-    for (long at = revision(); at < revision; at++) {
-      client.kv().put(Requests.put("advance", "").build());
-    }
+    var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
+    LongStream.range(revision(), revision)
+        .mapToObj(_ -> kv.put(Requests.put("advance", "").build()))
+        .toList()
+        .forEach(Futures::getUnchecked);
   }
 
   /** Deletes all keys, leases, users and roles, and compacts everything. */

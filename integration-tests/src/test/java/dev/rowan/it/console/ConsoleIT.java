@@ -3,9 +3,10 @@ package dev.rowan.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What operators do with the console: its lists, moments, manifests and live changes. */
+@Suite.Clients
 class ConsoleIT extends OpenConsole {
   private static final int KEYS = 250;
 
@@ -47,7 +49,7 @@ class ConsoleIT extends OpenConsole {
   void theStoreShowsItsBackupAndItsFailure() throws IOException {
     Path archive = Server.newFolder("archive");
     try (Server own =
-        Rowan.overSqlite(
+        Embedded.overSqlite(
             "--enable-console", "--backup-url=file://" + archive, "--backup-interval=100ms")) {
       await()
           .until(() ->
@@ -90,7 +92,7 @@ class ConsoleIT extends OpenConsole {
   @Test
   void aSearchGoesOnUntilItFindsSomething() {
     try (Server own =
-            Rowan.overSqlite(
+            Embedded.overSqlite(
                 "--enable-console", "--history-retention=1h", "--max-txn-ops=" + SEARCHED);
         Client client = own.client()) {
       Shop store = new Shop(client);
@@ -304,7 +306,7 @@ class ConsoleIT extends OpenConsole {
           const byte = String.fromCharCode;
           const parts = ['/', 'a', byte(92), 'x41', 'u{41}', byte(0), byte(255), byte(195, 164), byte(226, 128, 139)];
           for (let i = 0; i < 5000; i++) {
-            const key = Array.from({length: 6}, () => parts[Math.floor(Math.random() * parts.length)]).join('');
+            const key = Array.from({length: 6}, () => parts[Math.floor(random() * parts.length)]).join('');
             if (fromText(show(key)) !== key) {
               return show(key);
             }
@@ -313,7 +315,7 @@ class ConsoleIT extends OpenConsole {
         })\
         """;
 
-    assertThat(browser.run(check).getAsString()).isEmpty();
+    assertThat(browser.run(withRandom(check)).getAsString()).isEmpty();
   }
 
   /** In the narrowest window too, no page is wider than it. */

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.proto.authpb.Permission;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
@@ -18,6 +19,7 @@ import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import org.junit.jupiter.api.Test;
 
 /** The console over a store with users. */
+@Suite.Clients
 class ConsoleLoginIT {
   private static final String PASSWORD = "open sesame";
 
@@ -57,7 +59,7 @@ class ConsoleLoginIT {
   @Test
   void theNextUserHasToAskForSecretValuesToo() {
     try (Browser browser = Browser.open();
-        Server server = Rowan.overSqlite("--enable-console");
+        Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
       new Shop(client).fill();
       addUsers(client);
@@ -76,7 +78,7 @@ class ConsoleLoginIT {
   @Test
   void aUserSeesWhatTheRolesAllowAndTheLoginIsKeptInMemoryOnly() {
     try (Browser browser = Browser.open();
-        Server server = Rowan.overSqlite("--enable-console");
+        Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
       new Shop(client).put("/config/public/greeting", "hello");
       addUsers(client);

@@ -3,6 +3,7 @@ package dev.rowan.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
@@ -11,6 +12,7 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import org.junit.jupiter.api.Test;
 
 /** One key in the console: its value, its changes, and their differences. */
+@Suite.Clients
 class ConsoleObjectIT extends OpenConsole {
   @Test
   void anObjectShowsItsRevisionsAndWhatChanged() {
@@ -119,7 +121,7 @@ class ConsoleObjectIT extends OpenConsole {
           const common = (a, b) => a.length === 0 || b.length === 0 ? 0
             : a[0] === b[0] ? 1 + common(a.slice(1), b.slice(1))
               : Math.max(common(a.slice(1), b), common(a, b.slice(1)));
-          const lines = () => Array.from({length: Math.random() * 8}, () => 'abc'[Math.floor(Math.random() * 3)]);
+          const lines = () => Array.from({length: random() * 8}, () => 'abc'[Math.floor(random() * 3)]);
           for (let i = 0; i < 2000; i++) {
             const [one, other] = [lines(), lines()];
             const steps = diff(one, other);
@@ -133,7 +135,7 @@ class ConsoleObjectIT extends OpenConsole {
         })\
         """;
 
-    assertThat(browser.run(check).getAsString()).isEmpty();
+    assertThat(browser.run(withRandom(check)).getAsString()).isEmpty();
   }
 
   @Test

@@ -6,8 +6,9 @@ import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A namespace was deleted and compacted. */
+@Suite.Ci
 class DeletedNamespaceIT {
   private static final String KEEPS = "--history-retention=1h";
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
@@ -55,7 +57,7 @@ class DeletedNamespaceIT {
 
   @Test
   void itsManifestsAreReadFromEachOfThreeMembers() {
-    List<Server> members = Rowan.quorum(3, KEEPS);
+    List<Server> members = Embedded.quorum(3, KEEPS);
     try (Client client = members.getFirst().client()) {
       long before = loseShop(client);
 
@@ -69,24 +71,16 @@ class DeletedNamespaceIT {
   private static void comesBack(String endpoint, String... flags) {
     String[] all = Stream.concat(Stream.of(KEEPS), Stream.of(flags)).toArray(String[]::new);
     long before;
-    try (Server server = Rowan.over(endpoint, all);
+    try (Server server = Embedded.over(endpoint, all);
         Client client = server.client()) {
       before = loseShop(client);
     }
-    try (Server server = Rowan.over(endpoint, all)) {
+    try (Server server = Embedded.over(endpoint, all)) {
       assertRemembers(server, before);
     }
     String copy = Rowan.newFile();
-    run("copy", endpoint, copy, "--at=" + before);
-    assertThat(run("show", Shop.WEB, "--endpoint=" + copy)).contains("replicas: 3");
-  }
-
-  private static String run(String... arguments) {
-    try (ServerProcess command = Rowan.command(List.of(arguments))) {
-      int status = command.awaitExit();
-      assertThat(status).as(command.log()).isZero();
-      return command.log();
-    }
+    Embedded.output("copy", endpoint, copy, "--at=" + before);
+    assertThat(Embedded.output("show", Shop.WEB, "--endpoint=" + copy)).contains("replicas: 3");
   }
 
   /** Returns the last revision that has the namespace. */

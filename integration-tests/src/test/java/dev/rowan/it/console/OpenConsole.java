@@ -3,6 +3,7 @@ package dev.rowan.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Seed;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
@@ -63,5 +64,15 @@ abstract class OpenConsole {
 
   static String place() {
     return browser.run("return location.hash").getAsString();
+  }
+
+  /** Gives a script the function {@code random}, because JavaScript's own has no seed. */
+  static String withRandom(String script) {
+    return """
+    let state = %d;
+    const random = () => (state = state * 48271 %% 2147483647) / 2147483647;
+    """
+            .formatted(1 + Math.floorMod(Seed.get(), Integer.MAX_VALUE - 1))
+        + script;
   }
 }

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** A page of another origin tries to use the store, in the browser of a console's user. */
+@Suite.Clients
 class OtherSiteIT {
   /** Browsers send this without a preflight request. */
   private static final String DELETE =
@@ -41,7 +43,7 @@ class OtherSiteIT {
     String listed = "http://localhost:" + site.getAddress().getPort();
     String other = "http://127.0.0.1:" + site.getAddress().getPort();
     try (Browser browser = Browser.open();
-        Server server = Rowan.overSqlite("--enable-console", "--cors=" + listed);
+        Server server = Embedded.overSqlite("--enable-console", "--cors=" + listed);
         Client client = server.client()) {
       String address = "127.0.0.1:" + server.port();
       var key = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();

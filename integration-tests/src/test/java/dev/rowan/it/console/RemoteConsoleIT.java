@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code rowan console} for a server that needs a client certificate, as with kubeadm. */
+@Suite.Clients
 class RemoteConsoleIT {
   private static final Pattern ADDRESS =
       Pattern.compile("http://127.0.0.1:[0-9]+/\\?token=[0-9a-f]+\\n");
@@ -47,7 +50,7 @@ class RemoteConsoleIT {
         Authority.write(files, "user", authority.client("healthcheck", "client.example"));
     String url = "https://127.0.0.1:" + Ports.free();
     server =
-        Rowan.overSqlite(
+        Embedded.overSqlite(
             "--listen-client-urls=" + url,
             "--advertise-client-urls=" + url,
             "--cert-file=" + own.get(0),

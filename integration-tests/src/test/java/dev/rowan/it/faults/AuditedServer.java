@@ -3,6 +3,7 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Seed;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -34,8 +35,7 @@ final class AuditedServer implements AutoCloseable {
 
   /** Takes ownership of a server with an empty store, and prints the random seed. */
   static AuditedServer open(Server server) {
-    long seed = Long.getLong("rowan.crash.seed", System.nanoTime());
-    System.out.println("seed: -Drowan.crash.seed=" + seed);
+    long seed = Seed.get();
     return new AuditedServer(server, new SplittableRandom(seed));
   }
 

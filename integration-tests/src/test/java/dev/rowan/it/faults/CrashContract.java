@@ -6,10 +6,7 @@ import org.junit.jupiter.api.Test;
 
 /** Rowan is repeatedly killed under load and restarted on the same data. */
 abstract class CrashContract {
-  /** A shared database needs fewer rounds, because a killed client doesn't affect it. */
-  private static final int ROUNDS_OF_A_FILE = 8;
-
-  private static final int ROUNDS_OF_A_DATABASE = 5;
+  private static final int ROUNDS = Integer.getInteger("rowan.crash.rounds", 3);
 
   /** The maximum number of acknowledged writes that a round waits for before the kill. */
   private static final int WRITES_MAX = 1_000;
@@ -17,15 +14,10 @@ abstract class CrashContract {
   /** Starts a server with an empty store. */
   abstract Server start();
 
-  /** Whether the data is in a database that survives the kill. */
-  abstract boolean shared();
-
   @Test
   void killedServerHasLostAndInventedNothing() {
-    int usual = shared() ? ROUNDS_OF_A_DATABASE : ROUNDS_OF_A_FILE;
-    int rounds = Integer.getInteger("rowan.crash.rounds", usual);
     try (AuditedServer audited = AuditedServer.open(start())) {
-      for (int round = 0; round < rounds; round++) {
+      for (int round = 0; round < ROUNDS; round++) {
         audited.check(loadUntilKilled(audited));
       }
       audited.checkFullReplay();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -33,13 +34,12 @@ abstract class DatabaseFaultsContract {
   /** etcd's request timeout is 7 s. The rest is slack for a busy machine. */
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
-  /** The longest machine stall that the slack covers. */
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
-
   /** Long enough for a renewal after all instances have reconnected. */
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
-  private static final Duration TTL_AND_MORE = Duration.ofSeconds(11);
+  /** A lease in a healthy store that outlasts {@link #TTL}. The outage ends when it expires. */
+  private static final LeaseGrantRequest WITNESS_TTL =
+      LeaseGrantRequest.newBuilder().setTTL(11).build();
 
   private static final int WRITES_MAX = 500;
   private static final int CUTS = 30;
@@ -106,22 +106,22 @@ abstract class DatabaseFaultsContract {
       try (Server leader = Rowan.over(endpoint);
           AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
           Client client = audited.server().client();
+          Server healthy = Embedded.overSqlite();
+          Client witness = healthy.client();
           StallDetector stalls = new StallDetector()) {
         AtomicLong lease = new AtomicLong();
-        AtomicLong before = new AtomicLong();
+        AtomicLong witnessLease = new AtomicLong();
         List<Write> writes =
             loadThroughOutage(
                 audited,
                 () -> {
                   lease.set(client.lease().leaseGrant(TTL).getID());
                   awaitKnown(leader, lease.get());
-                  before.set(System.nanoTime());
+                  witnessLease.set(witness.lease().leaseGrant(WITNESS_TTL).getID());
                   database.refuseConnections();
                 },
                 () -> {
-                  await()
-                      .atMost(TTL_AND_MORE.multipliedBy(2))
-                      .until(() -> since(before.get()).compareTo(TTL_AND_MORE) > 0);
+                  await().until(() -> timeToLive(witness, witnessLease.get()) < 0);
                   database.acceptConnections();
                   await()
                       .atMost(REQUEST_MAX.multipliedBy(2))
@@ -136,9 +136,8 @@ abstract class DatabaseFaultsContract {
   }
 
   private static void awaitKnown(Server server, long lease) {
-    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
     try (Client client = server.client()) {
-      await().atMost(REQUEST_MAX).until(() -> client.lease().leaseTimeToLive(request).getTTL() > 0);
+      await().atMost(REQUEST_MAX).until(() -> timeToLive(client, lease) > 0);
     }
   }
 
@@ -155,8 +154,11 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  private static Duration since(long nanos) {
-    return Duration.ofNanos(System.nanoTime() - nanos);
+  private static long timeToLive(Client client, long lease) {
+    return client
+        .lease()
+        .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
+        .getTTL();
   }
 
   @Test
@@ -233,17 +235,13 @@ abstract class DatabaseFaultsContract {
   }
 
   private static void assertFailuresAreInTime(List<Write> writes, StallDetector stalls) {
-    if (stalls.longest().compareTo(PAUSE_MAX) > 0) {
-      System.out.println("timing check skipped: the machine stalled for " + stalls.longest());
-      return;
-    }
     assertThat(writes)
         .map(Write::outcome)
         .filteredOn(Write.Unknown.class::isInstance)
         .map(Write.Unknown.class::cast)
         .allSatisfy(unknown -> {
           assertThat(unknown.status()).startsWith("UNAVAILABLE etcdserver: ");
-          assertThat(unknown.after()).isLessThan(REQUEST_MAX);
+          assertThat(unknown.after()).isLessThan(REQUEST_MAX.plus(stalls.longest()));
         });
   }
 }

@@ -118,7 +118,6 @@ abstract class LongPauseContract {
   private void whileRenewing(LeaseSession keeper, Runnable work) {
     CompletableFuture<?> done = CompletableFuture.runAsync(work, Thread.ofPlatform()::start);
     await()
-        .forever()
         .pollDelay(Duration.ZERO)
         .pollInterval(RENEW_PERIOD)
         .until(() -> {

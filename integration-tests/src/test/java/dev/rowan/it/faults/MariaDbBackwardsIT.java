@@ -2,8 +2,10 @@ package dev.rowan.it.faults;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 
 /** An older MariaDB under Rowan. */
+@Suite.Databases
 final class MariaDbBackwardsIT extends BackwardsContract {
   @Override
   DatabaseServer startDatabase() {

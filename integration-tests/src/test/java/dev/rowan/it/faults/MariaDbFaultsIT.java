@@ -2,8 +2,10 @@ package dev.rowan.it.faults;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 
 /** Rowan over MariaDB. */
+@Suite.Databases
 final class MariaDbFaultsIT extends DatabaseFaultsContract {
   @Override
   DatabaseServer startDatabase() {

@@ -2,9 +2,11 @@ package dev.rowan.it.faults;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 
 /** A MariaDB without space for its tables. */
+@Suite.Databases
 final class MariaDbFullIT extends FullDatabaseContract {
   @Override
   DatabaseServer startWithTablesIn(Path folder) {

@@ -1,8 +1,10 @@
 package dev.rowan.it.faults;
 
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 
 /** Over MariaDB, where a batch is one packet and nothing is held between two. */
+@Suite.Databases
 final class MariaDbLongPauseIT extends LongPauseContract {
   @Override
   String newDatabase() {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * Of two instances over one database one stands still (SIGSTOP) while the other writes, compacts
  * and prunes: it has to read the log anew, and nobody may be told what is not so any more.
  */
+@Suite.Databases
 final class PausedInstanceIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 

@@ -3,6 +3,7 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.PgBouncer;
 import dev.rowan.it.Rowan;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Two instances over one PostgreSQL behind a PgBouncer in transaction mode, and a third beside. */
+@Suite.Databases
 final class PgBouncerIT {
   /** Fewer than two instances have connections to it. */
   private static final int POOL = 4;

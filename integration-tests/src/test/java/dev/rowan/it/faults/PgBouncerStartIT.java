@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.PgBouncer;
 import dev.rowan.it.Rowan;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The first start over a database behind a PgBouncer in transaction mode. */
+@Suite.Databases
 final class PgBouncerStartIT {
   private static final int POOL = 4;
 

@@ -2,8 +2,10 @@ package dev.rowan.it.faults;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 
 /** Rowan over PostgreSQL. */
+@Suite.Ci
 final class PostgresFaultsIT extends DatabaseFaultsContract {
   @Override
   DatabaseServer startDatabase() {

@@ -3,12 +3,14 @@ package dev.rowan.it.faults;
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.SmallDisk;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A PostgreSQL without space for its tables, and one without space for its write-ahead log. */
+@Suite.Databases
 final class PostgresFullIT extends FullDatabaseContract {
   @Override
   DatabaseServer startWithTablesIn(Path folder) {

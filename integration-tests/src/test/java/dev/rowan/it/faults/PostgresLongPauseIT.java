@@ -1,12 +1,14 @@
 package dev.rowan.it.faults;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 
 /** Over PostgreSQL, with the turn to append in hand. */
+@Suite.Databases
 final class PostgresLongPauseIT extends LongPauseContract {
   /** Turns take some milliseconds; the statement says when the one of now began, and waits. */
   private static final String TURN =

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
-import dev.rowan.it.Rowan;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Two instances over one database: what concerns the store as a whole is the same at both. */
+@Suite.Databases
 final class PostgresMaintenanceIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
@@ -36,8 +38,8 @@ final class PostgresMaintenanceIT {
   @BeforeEach
   void start() {
     String database = PostgresServer.shared().newDatabase();
-    first = Rowan.over(database, "--name=first");
-    second = Rowan.over(database, "--name=second");
+    first = Embedded.over(database, "--name=first");
+    second = Embedded.over(database, "--name=second");
     one = first.client();
     other = second.client();
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Rowan over PostgreSQL. */
+@Suite.Databases
 final class PostgresSignalsIT extends SignalsContract {
   private static final String VACUUMS =
       "SELECT count(*) FROM pg_stat_activity"

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.SmallDisk;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -20,6 +21,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** A member of a quorum whose disk is full: it makes way, and the others go on. */
+@Suite.Quorum
 final class QuorumFullDiskIT {
   private static final int DISK_MEGABYTES = 64;
   private static final long LEFT_BYTES = 1 << 20;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -16,6 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** CFG-2: two processes listen on the same ports, with {@code --socket-reuse-port}. */
+@Suite.Databases
 final class SharedPortIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 

@@ -1,17 +1,15 @@
 package dev.rowan.it.faults;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
+@Suite.Quick
+@Suite.Seeds
 final class SqliteCrashIT extends CrashContract {
   @Override
   Server start() {
     return Rowan.overSqlite();
-  }
-
-  @Override
-  boolean shared() {
-    return false;
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.SmallDisk;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of the file of a SQLite store: no room, damage, a second process. */
+@Suite.Ci
 final class SqliteFaultsIT {
   private static final String VALUE = "v".repeat(32 << 10);
 

@@ -1,9 +1,11 @@
 package dev.rowan.it.faults;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
+@Suite.Ci
 final class SqliteSignalsIT extends SignalsContract {
   @Override
   Server start() {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code ./rowan}, as a user starts it from a clone that is built. */
+@Suite.Packages
 final class StartIT {
   @Test
   void launcherBecomesTheServerAndEndsOnSignal() {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * A process whose database or whose other members aren't there yet: it lives, isn't ready, says
  * why, and serves later without a restart.
  */
+@Suite.Databases
 final class WaitingStartIT {
   private static final Duration START_MAX = Duration.ofSeconds(60);
 

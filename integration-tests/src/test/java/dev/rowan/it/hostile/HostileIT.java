@@ -3,6 +3,7 @@ package dev.rowan.it.hostile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 /** One server with little memory, a client that must be served all the time, and a bad one. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(60)
+@Suite.Clients
 final class HostileIT {
   private static final int HEAP_MIB = 96;
 

@@ -1,5 +1,6 @@
 package dev.rowan.it.http;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Recording;
@@ -7,6 +8,7 @@ import dev.rowan.it.conformance.Transcript;
 import java.util.Optional;
 
 /** A real etcd, which shows that the recordings are true. */
+@Suite.Etcd
 final class EtcdHttpConformanceIT extends HttpConformanceContract {
   @Override
   Server startSubject() {

@@ -6,9 +6,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * H-1: behind a reverse proxy that sends everything by HTTP/2 over TLS, as HAProxy, Envoy and
  * Traefik do. Requests of several clients then share a connection to Rowan.
  */
+@Suite.Clients
 final class ReverseProxyIT {
   private final Authority authority = new Authority();
   private final Path folder = Server.newFolder("haproxy");
@@ -55,7 +57,7 @@ final class ReverseProxyIT {
             Files.readString(pair.getFirst()) + Files.readString(pair.getLast()));
     int behind = Ports.free();
     started.add(
-        Rowan.overSqlite(
+        Embedded.overSqlite(
             "--listen-client-urls=https://127.0.0.1:" + behind,
             "--advertise-client-urls=" + url,
             "--cert-file=" + both,

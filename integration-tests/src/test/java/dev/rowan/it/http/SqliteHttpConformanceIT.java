@@ -1,16 +1,18 @@
 package dev.rowan.it.http;
 
 import dev.rowan.harness.Ports;
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
+@Suite.Quick
 final class SqliteHttpConformanceIT extends HttpConformanceContract {
   private final int port = Ports.free();
 
   @Override
   Server startSubject() {
-    return Rowan.overSqlite("--listen-client-http-urls=http://127.0.0.1:" + port);
+    return Embedded.overSqlite("--listen-client-http-urls=http://127.0.0.1:" + port);
   }
 
   @Override

@@ -1,9 +1,11 @@
 package dev.rowan.it.instances;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
+@Suite.Ci
 final class PostgresInstancesIT extends InstancesContract {
   @Override
   String newDatabase() {

@@ -1,10 +1,12 @@
 package dev.rowan.it.linearizability;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import java.util.List;
 
 /** A real etcd must pass. That validates the checkers. */
+@Suite.Etcd
 final class EtcdLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {

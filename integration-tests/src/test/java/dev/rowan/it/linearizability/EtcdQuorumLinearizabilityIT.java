@@ -1,9 +1,11 @@
 package dev.rowan.it.linearizability;
 
+import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Three etcd members must pass. That validates the faults. */
+@Suite.Etcd
 final class EtcdQuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {

@@ -1,7 +1,8 @@
 package dev.rowan.it.linearizability;
 
+import dev.rowan.harness.Seed;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.Random;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -11,6 +12,8 @@ final class Flow {
   private static final Duration LATE = Duration.ofMillis(100);
 
   private static final int FLAKY_LATE_MILLIS_MAX = 200;
+
+  private static final Random RANDOM = new Random(Seed.get());
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -67,8 +70,8 @@ final class Flow {
     try {
       if (mode == Mode.DELAY) {
         delay(LATE);
-      } else if (mode == Mode.FLAKY && ThreadLocalRandom.current().nextInt(4) == 0) {
-        delay(Duration.ofMillis(ThreadLocalRandom.current().nextInt(FLAKY_LATE_MILLIS_MAX)));
+      } else if (mode == Mode.FLAKY && RANDOM.nextInt(4) == 0) {
+        delay(Duration.ofMillis(RANDOM.nextInt(FLAKY_LATE_MILLIS_MAX)));
       }
       while (mode == Mode.HOLD && !closed) {
         changed.await();
@@ -77,7 +80,7 @@ final class Flow {
         case PASS, DELAY, HOLD -> length;
         case LOSE -> 0;
         case HALVE -> length / 2;
-        case FLAKY -> ThreadLocalRandom.current().nextInt(50) == 0 ? length / 2 : length;
+        case FLAKY -> RANDOM.nextInt(50) == 0 ? length / 2 : length;
       };
     } finally {
       lock.unlock();

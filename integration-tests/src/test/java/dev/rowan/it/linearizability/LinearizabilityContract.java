@@ -2,6 +2,7 @@ package dev.rowan.it.linearizability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Seed;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.TestFactory;
  *
  * <ul>
  *   <li>{@code -Drowan.linearizability.seconds} sets the total duration.
- *   <li>{@code -Drowan.linearizability.seed} repeats a run's random choices, but not its timing.
+ *   <li>{@code -Drowan.seed} repeats the random choices, but not its timing.
  *   <li>{@code -Drowan.linearizability.compact=true} adds compactions.
  * </ul>
  */
@@ -48,21 +49,20 @@ abstract class LinearizabilityContract {
 
   @TestFactory
   Stream<DynamicTest> everyHistoryIsLinearizableAndWatchedCompletely() {
-    long first = Long.getLong("rowan.linearizability.seed", System.nanoTime());
+    long seed = Seed.get();
+    SplittableRandom random = new SplittableRandom(seed);
     int seconds = Integer.getInteger("rowan.linearizability.seconds", defaultSeconds());
     int runs = Math.ceilDiv(seconds, RUN_SECONDS_MAX);
     return IntStream.range(0, runs)
-        .mapToObj(i -> first + i)
-        .map(seed ->
+        .mapToObj(i ->
             DynamicTest.dynamicTest(
-                "-Drowan.linearizability.seed=" + seed,
-                () -> run(seed, Duration.ofSeconds(seconds).dividedBy(runs))));
+                "run " + i + " of " + Seed.option(seed),
+                () -> run(seed, random.split(), Duration.ofSeconds(seconds).dividedBy(runs))));
   }
 
-  private void run(long seed, Duration time)
+  private void run(long seed, SplittableRandom random, Duration time)
       throws InterruptedException, ExecutionException, IOException {
-    System.out.println("seed: -Drowan.linearizability.seed=" + seed);
-    SplittableRandom random = new SplittableRandom(seed);
+
     boolean compacting = Boolean.getBoolean("rowan.linearizability.compact");
     try (Subject subject = start()) {
       RandomRun run = new RandomRun(subject, random, compacting);
@@ -74,7 +74,7 @@ abstract class LinearizabilityContract {
             folder.resolve("operations"),
             run.operations().stream().map(Operation::toString).toList());
         assertThat(findings.subList(0, Math.min(findings.size(), FINDINGS_SHOWN_MAX)))
-            .as("-Drowan.linearizability.seed=%d, details in %s", seed, folder)
+            .as("%s, details in %s", Seed.option(seed), folder)
             .isEmpty();
       }
     }

@@ -1,8 +1,11 @@
 package dev.rowan.it.linearizability;
 
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 
 /** Rowan over MariaDB. */
+@Suite.Ci
+@Suite.Seeds
 final class MariaDbLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {

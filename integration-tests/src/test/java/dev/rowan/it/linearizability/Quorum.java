@@ -3,6 +3,7 @@ package dev.rowan.it.linearizability;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Seed;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -39,7 +40,7 @@ final class Quorum implements AutoCloseable {
   private final Network network;
   private final List<Slot> slots;
   private final List<Instance> instances = new ArrayList<>();
-  private final SplittableRandom random = new SplittableRandom();
+  private final SplittableRandom random = new SplittableRandom(Seed.get());
 
   private Quorum(Slot.Start start) {
     this.start = start;

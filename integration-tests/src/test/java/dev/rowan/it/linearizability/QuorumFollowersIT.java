@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
@@ -23,6 +24,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /** Watchers on followers miss no events, and a follower catches up after an absence. */
+@Suite.Quorum
 final class QuorumFollowersIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 

@@ -2,6 +2,8 @@ package dev.rowan.it.linearizability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,16 +21,16 @@ import org.junit.jupiter.api.Test;
  * L-8: every lease expires, and none expires early, while quorum members fail, are partitioned or
  * have wrong clocks. {@code -Drowan.linearizability.seconds} sets the duration.
  */
+@Suite.Quorum
 final class QuorumLeaseIT {
   private static final int HOLDERS = 6;
   private static final int DEFAULT_SECONDS = 15;
 
   @Test
   void noLeaseEndsEarlyAndEachEnds() throws InterruptedException, ExecutionException {
-    long seed = Long.getLong("rowan.linearizability.seed", System.nanoTime());
+    long seed = Seed.get();
     Duration time =
         Duration.ofSeconds(Integer.getInteger("rowan.linearizability.seconds", DEFAULT_SECONDS));
-    System.out.println("seed: -Drowan.linearizability.seed=" + seed);
     SplittableRandom random = new SplittableRandom(seed);
     MachineFaults machines = new MachineFaults();
     List<Fault> faults = new ArrayList<>(machines.list());

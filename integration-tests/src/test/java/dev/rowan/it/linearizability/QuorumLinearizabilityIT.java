@@ -1,6 +1,12 @@
 package dev.rowan.it.linearizability;
 
-/** Three quorum members whose processes are killed and suspended. */
+import dev.rowan.harness.Suite;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Three quorum members that are killed, suspended, partitioned and replaced. */
+@Suite.Ci
+@Suite.Seeds
 final class QuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {
@@ -15,6 +21,9 @@ final class QuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   Subject start() {
     Quorum quorum = Quorum.ofRowan(FLAGS);
-    return quorum.subject(ProcessFaults.of(quorum));
+    return quorum.subject(
+        Stream.of(ProcessFaults.of(quorum), LinkFaults.of(quorum), MemberFaults.of(quorum))
+            .flatMap(List::stream)
+            .toList());
   }
 }

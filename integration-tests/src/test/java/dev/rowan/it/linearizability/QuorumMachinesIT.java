@@ -3,6 +3,7 @@ package dev.rowan.it.linearizability;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Three quorum members whose clocks jump and whose disks are slow. */
+@Suite.Quorum
 final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 

@@ -1,10 +1,13 @@
 package dev.rowan.it.linearizability;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import java.util.List;
 
 /** Rowan over a SQLite file. */
+@Suite.Quick
+@Suite.Seeds
 final class SqliteLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {

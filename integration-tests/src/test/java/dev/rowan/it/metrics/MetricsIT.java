@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoProgram;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** H-7 and H-8: what a real etcd exports, after the same calls to both. */
 @TestInstance(Lifecycle.PER_CLASS)
+@Suite.Clients
 class MetricsIT {
   private static final Path PAGE = Path.of("../docs/metrics.md");
   private static final Pattern LEFT_OUT = Pattern.compile("\\| (`.+`) \\| (.*) \\|");

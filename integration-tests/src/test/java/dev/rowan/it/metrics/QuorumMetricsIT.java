@@ -3,6 +3,7 @@ package dev.rowan.it.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * H-7 and H-8: what the members of a cluster export, of etcd and of Rowan, after the same calls.
  */
 @TestInstance(Lifecycle.PER_CLASS)
+@Suite.Quorum
 final class QuorumMetricsIT {
   private static final int MEMBERS = 3;
   private static final int PUTS = 20;

@@ -6,6 +6,7 @@ import dev.rowan.cli.NotifySocket;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The distribution, unpacked where there is no JDK to be found. */
+@Suite.Packages
 final class DistributionIT {
   /** The JVM ends if it can't use the cache. */
   private static final String CACHE_OR_END = "ROWAN_JAVA_OPTS=-XX:AOTMode=on";

@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import dev.rowan.it.TlsDatabase;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The image: its description, and what runs from its layers where there is nothing else. */
+@Suite.Packages
 final class ImageIT {
   /** It takes root, with rights that root in a container may lack. */
   private static final boolean MAY_MOUNT = mayMount();

@@ -7,6 +7,7 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Rowan;
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** A server without a history runs only statements that the build has rendered. */
+@Suite.Databases
 final class JooqLoadingIT {
   @Test
   void serverOverSqliteLoadsJooqOnlyWithAHistory() throws IOException {

@@ -45,7 +45,7 @@ final class Packages {
       }
     }
     if (found.size() != 1) {
-      throw Required.missing("not packaged: " + FOLDER + "/*" + end);
+      throw Required.missing("not packaged, as without -Ppackages: " + FOLDER + "/*" + end);
     }
     return found.getFirst();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
@@ -19,6 +20,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Rowan in the static pod that kubeadm 1.37 writes for its etcd, on the data of that etcd. */
+@Suite.Backup
 final class KubeadmPageIT {
   private static final Path PAGE = Path.of("../docs/systems/kubeadm.md");
   private static final Pattern RESTORE =

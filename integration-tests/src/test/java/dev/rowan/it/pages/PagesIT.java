@@ -2,6 +2,7 @@ package dev.rowan.it.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * new folder, on ports that are free here. Blocks marked {@code shell} need root, a service or
  * another machine, and are not run.
  */
+@Suite.Clients
 class PagesIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");

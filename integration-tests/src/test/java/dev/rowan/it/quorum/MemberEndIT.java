@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.SteadyLeader;
 import dev.rowan.it.conformance.Requests;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** How a member ends: removed by the others, or stopped. */
+@Suite.Quorum
 final class MemberEndIT {
   /** etcd's words. */
   private static final String REMOVED = "the member has been permanently removed from the cluster";

@@ -3,6 +3,7 @@ package dev.rowan.it.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
@@ -17,6 +18,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** C-6: the ids of etcd's members are those that Rowan would give them. */
+@Suite.Quorum
 final class MemberIdsIT {
   @Test
   void idsAreComputedAsEtcdDoes() {

@@ -2,6 +2,7 @@ package dev.rowan.it.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.quorum.Trio.Kind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Suite.Quorum
 final class QuorumCallsIT {
   private Trio etcd;
   private Trio rowan;

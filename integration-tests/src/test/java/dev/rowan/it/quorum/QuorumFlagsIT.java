@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
@@ -12,18 +13,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** CFG-2: flags of members that contradict each other end either server, with the same words. */
+@Suite.Quorum
 final class QuorumFlagsIT {
-  /** The first start of a build is by far the longest: the launcher makes its cache. */
-  @BeforeAll
-  static void startOnce() {
-    Rowan.overSqlite().close();
-  }
-
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

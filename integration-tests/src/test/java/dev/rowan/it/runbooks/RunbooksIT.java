@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** One store goes through all runbooks. The test causes each failure, and the page repairs it. */
+@Suite.Quorum
 final class RunbooksIT {
   private static final String REPLACE = "replace-a-lost-member";
 

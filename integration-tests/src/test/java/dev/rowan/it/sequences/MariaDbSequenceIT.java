@@ -1,13 +1,15 @@
 package dev.rowan.it.sequences;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over MariaDB. */
+@Suite.Databases
 final class MariaDbSequenceIT extends SequenceContract {
   @Override
   protected Server startSubject() {
-    return Rowan.overMariaDb();
+    return Embedded.overMariaDb();
   }
 
   @Override

@@ -1,12 +1,15 @@
 package dev.rowan.it.sequences;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over PostgreSQL. */
+@Suite.Ci
+@Suite.Seeds
 final class PostgresSequenceIT extends SequenceContract {
   @Override
   protected Server startSubject() {
-    return Rowan.overPostgres();
+    return Embedded.overPostgres();
   }
 }

@@ -2,6 +2,7 @@ package dev.rowan.it.sequences;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.Seed;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Pair;
@@ -16,12 +17,11 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * Random sequences against a real etcd and the server that a subclass starts. {@code -Drowan.seed}
- * replays one sequence, whose name shows its seed; {@code -Drowan.sequences} and {@code
+ * sets the seed of the first, and each name shows one; {@code -Drowan.sequences} and {@code
  * -Drowan.steps} set how many and how long.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class SequenceContract {
-  private static final @Nullable Long SEED = Long.getLong("rowan.seed");
   private static final int STEPS = Integer.getInteger("rowan.steps", 200);
 
   private @Nullable Pair shared;
@@ -30,21 +30,21 @@ public abstract class SequenceContract {
   /** Starts the server under test, empty. */
   protected abstract Server startSubject();
 
-  /** How many sequences run, unless {@code -Drowan.sequences} asks for more. */
+  /** How many sequences run, unless {@code -Drowan.sequences} sets the number. */
   protected int usualSequences() {
     return 20;
   }
 
   private int sequences() {
-    return SEED == null ? Math.max(usualSequences(), Integer.getInteger("rowan.sequences", 0)) : 1;
+    return Integer.getInteger("rowan.sequences", usualSequences());
   }
 
   @TestFactory
   Stream<DynamicTest> everyAnswerEqualsEtcds() {
-    long first = SEED == null ? System.nanoTime() : SEED;
+    long first = Seed.get();
     return IntStream.range(0, sequences())
         .mapToObj(i -> first + i)
-        .map(seed -> DynamicTest.dynamicTest("-Drowan.seed=" + seed, () -> run(seed)));
+        .map(seed -> DynamicTest.dynamicTest(Seed.option(seed), () -> run(seed)));
   }
 
   @AfterAll
@@ -64,7 +64,7 @@ public abstract class SequenceContract {
       String difference = sequence.difference(STEPS).orElse("");
       Assumptions.assumeFalse(pair.etcdFailed(), "etcd ended itself: nothing to compare with");
       compared++;
-      assertThat(difference).as("-Drowan.seed=" + seed).isEmpty();
+      assertThat(difference).as(Seed.option(seed)).isEmpty();
       pair.align();
       shared = pair;
     } finally {

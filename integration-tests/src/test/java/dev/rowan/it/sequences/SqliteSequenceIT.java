@@ -1,12 +1,15 @@
 package dev.rowan.it.sequences;
 
-import dev.rowan.it.Rowan;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
+@Suite.Ci
+@Suite.Seeds
 final class SqliteSequenceIT extends SequenceContract {
   @Override
   protected Server startSubject() {
-    return Rowan.overSqlite();
+    return Embedded.overSqlite();
   }
 }

@@ -6,9 +6,9 @@ import com.google.common.base.Splitter;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.Program;
 import java.io.IOException;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * Stores in the first format, written by the version of commit 0416968, open whole. All of them had
  * the same requests: 11 revisions of six keys, compacted at 4, a lease, and two users.
  */
+@Suite.Ci
 final class FirstFormatIT {
   /** What {@code HashKV} of that version answered. */
   private static final String HASH = "\"hash\":1725234069,\"compact_revision\":4";
@@ -75,12 +76,12 @@ final class FirstFormatIT {
   }
 
   private static void assertOpens(String endpoint, String... flags) {
-    try (Server server = Rowan.over(endpoint, flags)) {
+    try (Server server = Embedded.over(endpoint, flags)) {
       assertWhole(server);
     }
     String[] keeping =
         Stream.concat(Stream.of(flags), Stream.of("--history-retention=1h")).toArray(String[]::new);
-    try (Server server = Rowan.over(endpoint, keeping)) {
+    try (Server server = Embedded.over(endpoint, keeping)) {
       assertKeepsHistory(server);
     }
   }
@@ -89,11 +90,7 @@ final class FirstFormatIT {
   private static void assertKeepsHistory(Server server) {
     assertThat(Tools.etcdctl(server, ROOT, "compact", "12", "--physical")).contains("12");
     String port = "--endpoints=http://127.0.0.1:" + server.port();
-    try (ServerProcess shown =
-        Rowan.command(List.of("show", "/registry/a", "--at=9", port, ROOT))) {
-      assertThat(shown.awaitExit()).as(shown.log()).isZero();
-      assertThat(shown.log()).contains("second");
-    }
+    assertThat(Embedded.output("show", "/registry/a", "--at=9", port, ROOT)).contains("second");
   }
 
   private static void assertWhole(Server server) {

@@ -1,8 +1,10 @@
 package dev.rowan.it.snapshot;
 
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Suite;
 
 /** Rowan over MariaDB. */
+@Suite.Backup
 final class MariaDbSnapshotIT extends SnapshotContract {
   @Override
   String newStore() {

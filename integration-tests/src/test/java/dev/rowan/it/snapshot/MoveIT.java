@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Launcher;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.net.tls.Authority;
@@ -23,6 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Stores that move, by the commands of an operator. */
+@Suite.Ci
 final class MoveIT {
   private static String url(Server server) {
     return "http://127.0.0.1:" + server.port();
@@ -30,19 +32,6 @@ final class MoveIT {
 
   private static String newFile() {
     return "sqlite://" + Server.newFolder("move").resolve("rowan.db");
-  }
-
-  /** Runs a command to its end, and returns what it printed. */
-  private static String run(String... arguments) {
-    ServerProcess process = Rowan.command(List.of(arguments));
-    assertThat(process.awaitExit()).as(process.log()).isZero();
-    return process.log();
-  }
-
-  private static String fails(String... arguments) {
-    ServerProcess process = Rowan.command(List.of(arguments));
-    assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
-    return process.log();
   }
 
   /** From an etcd that runs to SQLite, to PostgreSQL, to a file, to an etcd: nothing is lost. */
@@ -57,19 +46,19 @@ final class MoveIT {
       try (Client client = etcd.client()) {
         compactRevision = Histories.write(client);
       }
-      assertThat(run("import", "--from", url(etcd), "--endpoint=" + file))
+      assertThat(Embedded.output("import", "--from", url(etcd), "--endpoint=" + file))
           .contains("imported into ", "HashKV at revision", "is the source's");
       before = Picture.of(etcd, compactRevision);
     }
-    try (Server rowan = Rowan.over(file)) {
+    try (Server rowan = Embedded.over(file)) {
       assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
-      assertThat(fails("copy", file, database)).contains("rowan.db");
+      assertThat(Embedded.failure("copy", file, database)).contains("rowan.db");
     }
-    assertThat(run("copy", file, database)).contains("copied into postgres://");
-    assertThat(fails("copy", file, database)).contains("is not empty");
-    assertThat(run("export", exported.toString(), "--endpoint=" + database))
+    assertThat(Embedded.output("copy", file, database)).contains("copied into postgres://");
+    assertThat(Embedded.failure("copy", file, database)).contains("is not empty");
+    assertThat(Embedded.output("export", exported.toString(), "--endpoint=" + database))
         .contains("exported to ");
-    try (Server rowan = Rowan.over(database)) {
+    try (Server rowan = Embedded.over(database)) {
       assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
     }
     try (Server etcd = Tools.etcdOver(exported)) {
@@ -110,10 +99,10 @@ final class MoveIT {
     try (Server etcd = Tools.etcdOver(snapshot, "--bump-revision=1000000", "--mark-compacted")) {
       Tools.etcdctl(etcd, "put", "b", "2");
 
-      assertThat(run("import", "--from", url(etcd), "--endpoint=" + file))
+      assertThat(Embedded.output("import", "--from", url(etcd), "--endpoint=" + file))
           .contains("revision 1000003, compact revision 1000002, 2 changes of keys");
     }
-    try (Server rowan = Rowan.over(file)) {
+    try (Server rowan = Embedded.over(file)) {
       assertThat(Tools.etcdctl(rowan, "get", "", "--from-key")).isEqualTo("a\n1\nb\n2\n");
     }
   }
@@ -141,13 +130,16 @@ final class MoveIT {
       Tools.etcdctl(etcd, "auth", "enable");
 
       assertThat(
-              fails("import", "--from", url(etcd), "--user=alice:hers", "--endpoint=" + newFile()))
+              Embedded.failure(
+                  "import", "--from", url(etcd), "--user=alice:hers", "--endpoint=" + newFile()))
           .contains("permission denied")
           .doesNotContain("alice:hers");
-      assertThat(fails("import", "--from", url(etcd), "--user=alice:no", "--endpoint=" + file))
+      assertThat(
+              Embedded.failure(
+                  "import", "--from", url(etcd), "--user=alice:no", "--endpoint=" + file))
           .contains("authentication failed");
       assertThat(
-              run(
+              Embedded.output(
                   "import",
                   "--from",
                   url(etcd),
@@ -156,7 +148,7 @@ final class MoveIT {
                   "--endpoint=" + file))
           .contains("250 changes of keys, 1 leases", "keys as they were at revision");
 
-      try (Server rowan = Rowan.over(file);
+      try (Server rowan = Embedded.over(file);
           Client there = rowan.client()) {
         RangeResponse moved = there.kv().range(Requests.all().build());
         assertThat(moved.getKvsList()).isEqualTo(expected.getKvsList());
@@ -191,11 +183,12 @@ final class MoveIT {
             "--key-file=" + pair.get(1),
             "--client-cert-auth",
             "--trusted-ca-file=" + ca)) {
-      assertThat(fails("import", "--from", url, "--endpoint=" + file)).contains(url);
-      assertThat(fails("import", "--from", url, "--cacert=" + files, "--endpoint=" + file))
+      assertThat(Embedded.failure("import", "--from", url, "--endpoint=" + file)).contains(url);
+      assertThat(
+              Embedded.failure("import", "--from", url, "--cacert=" + files, "--endpoint=" + file))
           .contains("reading the certificates", "cannot read " + files);
       assertThat(
-              run(
+              Embedded.output(
                   "import",
                   "--from",
                   url,
@@ -224,10 +217,10 @@ final class MoveIT {
     }
 
     // Beside kine's table in the same database, where the next server looks for it.
-    assertThat(run("import", "--from", "kine:" + database, "--endpoint=" + database))
+    assertThat(Embedded.output("import", "--from", "kine:" + database, "--endpoint=" + database))
         .contains("revision 5, compact revision 5, 2 changes of keys, 1 leases");
 
-    try (Server rowan = Rowan.over(database);
+    try (Server rowan = Embedded.over(database);
         Client client = rowan.client()) {
       List<KeyValue> keys = client.kv().range(Requests.all().build()).getKvsList();
       assertThat(keys)
@@ -245,7 +238,9 @@ final class MoveIT {
     Path folder = Server.newFolder("move");
     Path file = folder.resolve("new").resolve("rowan.db");
 
-    assertThat(fails("import", "--from", "http://127.0.0.1:1", "--endpoint=sqlite://" + file))
+    assertThat(
+            Embedded.failure(
+                "import", "--from", "http://127.0.0.1:1", "--endpoint=sqlite://" + file))
         .contains("a snapshot at http://127.0.0.1:1: ");
 
     assertThat(Files.exists(file.getParent())).isFalse();

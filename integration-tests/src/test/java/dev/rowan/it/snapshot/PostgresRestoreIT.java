@@ -1,12 +1,14 @@
 package dev.rowan.it.snapshot;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 
 /** Rowan over PostgreSQL. */
+@Suite.Backup
 final class PostgresRestoreIT extends RestoreContract {
   @Override
   String newStore() {

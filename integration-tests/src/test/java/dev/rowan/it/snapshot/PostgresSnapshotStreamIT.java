@@ -1,9 +1,11 @@
 package dev.rowan.it.snapshot;
 
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 
 /** Rowan over PostgreSQL. */
+@Suite.Backup
 final class PostgresSnapshotStreamIT extends SnapshotStreamContract {
   @Override
   String newStore() {

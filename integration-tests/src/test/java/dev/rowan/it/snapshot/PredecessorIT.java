@@ -7,7 +7,9 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Rowan;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rowan is started in the place of an etcd or a kine, on the data that is there. */
+@Suite.Backup
 final class PredecessorIT {
   /** What a rejection says to run. */
   private static final Pattern COMMAND = Pattern.compile("run: rowan (.*?)\\. [A-Z]");
@@ -52,9 +55,7 @@ final class PredecessorIT {
   }
 
   private static String run(List<String> arguments) {
-    ServerProcess process = Rowan.command(arguments);
-    assertThat(process.awaitExit()).as(process.log()).isZero();
-    return process.log();
+    return Embedded.output(arguments.toArray(String[]::new));
   }
 
   private static List<String> command(String rejection) {
@@ -87,7 +88,8 @@ final class PredecessorIT {
         compactRevision = Histories.write(client);
       }
       before = Picture.of(etcd, compactRevision);
-      assertThat(fails("import", "--from", folder.resolve("data").toString(), "--name=x"))
+      assertThat(
+              Embedded.failure("import", "--from", folder.resolve("data").toString(), "--name=x"))
           .contains("is in use: stop the etcd, or import from its URL");
       Etcd.stop(etcd);
       data = copy(folder.resolve("data"));
@@ -98,7 +100,7 @@ final class PredecessorIT {
         .contains(data + " has the data of an etcd. To move it, run: rowan import");
     assertThat(run(command(rejection))).contains("restored into ");
 
-    try (Server rowan = Rowan.over("sqlite://" + data.resolve("rowan.db"))) {
+    try (Server rowan = Embedded.over("sqlite://" + data.resolve("rowan.db"))) {
       assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
     }
   }
@@ -153,9 +155,9 @@ final class PredecessorIT {
       Tools.etcdctl(etcd, "put", "greeting", "hello");
       etcd.process().kill();
 
-      assertThat(fails("import", "--from", data.toString(), endpoint))
+      assertThat(Embedded.failure("import", "--from", data.toString(), endpoint))
           .contains("has no log of an etcd", "--wal-dir DIR");
-      assertThat(fails("import", "--from", data.toString(), log, endpoint))
+      assertThat(Embedded.failure("import", "--from", data.toString(), log, endpoint))
           .contains("lacks the last changes");
 
       etcd.process().startAgain();
@@ -300,7 +302,7 @@ final class PredecessorIT {
         .contains("was imported from the kine in postgres://")
         .contains(" at revision 1, and that is at revision 2 now");
 
-    try (Server rowan = Rowan.over(database, "--ignore-newer-source");
+    try (Server rowan = Embedded.over(database, "--ignore-newer-source");
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
     }
@@ -325,7 +327,7 @@ final class PredecessorIT {
     // Without kine's command, the URL means the database rowan.
     assertThat(fails("--endpoint=" + server))
         .contains("/kubernetes has a store already. To use it, add the database's name");
-    try (Server rowan = Rowan.over(server + "rowan");
+    try (Server rowan = Embedded.over(server + "rowan");
         Client client = rowan.client()) {
       var _ = client.kv().put(Requests.put("k", "of 0.1").build());
     }

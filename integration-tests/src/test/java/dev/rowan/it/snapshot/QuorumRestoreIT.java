@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.it.quorum.QuorumGroup;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A quorum whose members were each restored from the same snapshot, on its own. */
+@Suite.Quorum
 final class QuorumRestoreIT {
   private static final int KEYS = 50;
   private static final long COMPACTED = 20;
@@ -34,9 +36,8 @@ final class QuorumRestoreIT {
     }
     try (QuorumGroup group = QuorumGroup.of(3)) {
       for (int i = 0; i < 3; i++) {
-        ServerProcess restored = restore(group, snapshot, i);
-        assertThat(restored.awaitExit()).as(restored.log()).isZero();
-        assertThat(restored.log()).contains("restored into ", "revision " + (KEYS + 1));
+        assertThat(Embedded.output(restore(group, snapshot, i)))
+            .contains("restored into ", "revision " + (KEYS + 1));
       }
       group.startAll();
       for (int i = 0; i < 3; i++) {
@@ -66,14 +67,14 @@ final class QuorumRestoreIT {
       snapshot = Tools.save(before.member(0));
     }
     try (QuorumGroup group = QuorumGroup.of(3)) {
-      assertThat(restore(group, snapshot, 0).awaitExit()).isZero();
+      Embedded.output(restore(group, snapshot, 0));
       group.start(0);
       awaitWaiting(group.start(1));
       awaitWaiting(group.start(2));
 
       group.kill(1);
       QuorumGroup.delete(group.folder(1).resolve("data"));
-      assertThat(restore(group, snapshot, 1).awaitExit()).isZero();
+      Embedded.output(restore(group, snapshot, 1));
       group.start(1);
 
       for (int i = 0; i < 3; i++) {
@@ -100,16 +101,14 @@ final class QuorumRestoreIT {
       Path snapshot = Tools.save(group.member(0));
       assertThat(group.member(0).process().terminate()).isZero();
 
-      ServerProcess rejected = restore(group, snapshot, 0);
-
-      assertThat(rejected.awaitExit()).isEqualTo(1);
-      assertThat(rejected.log()).contains("is of a member that has run or was restored: delete");
+      assertThat(Embedded.failure(restore(group, snapshot, 0)))
+          .contains("is of a member that has run or was restored: delete");
     }
   }
 
-  private static ServerProcess restore(QuorumGroup group, Path snapshot, int i) {
+  private static String[] restore(QuorumGroup group, Path snapshot, int i) {
     String endpoint = "sqlite://" + group.folder(i).resolve("data").resolve("rowan.db");
-    return Rowan.restore(snapshot, endpoint, group.flags(i).toArray(String[]::new));
+    return Tools.restore(snapshot, endpoint, group.flags(i).toArray(String[]::new));
   }
 
   private static void write(Server server) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
@@ -90,7 +91,9 @@ abstract class RestoreContract {
     try (Client client = source.client()) {
       String token = login(client);
       assertThat(get(client, token, "a/1").getCount()).isEqualTo(1);
-      try (Server restored = Tools.rowanOver(snapshot, newStore());
+      String store = newStore();
+      Embedded.output(Tools.restore(snapshot, store));
+      try (Server restored = Rowan.over(store);
           Client there = restored.client()) {
         assertThat(accounts(restored)).isEqualTo(before);
         assertThatThrownBy(() -> get(there, token, "a/1"))
@@ -116,7 +119,7 @@ abstract class RestoreContract {
 
   @Test
   void authOfARowanIsOnInTheRestoredStore() throws Exception {
-    try (Server rowan = Rowan.over(newStore(), "--bcrypt-cost=4")) {
+    try (Server rowan = Embedded.over(newStore(), "--bcrypt-cost=4")) {
       assertAuthGoesThrough(rowan);
     }
   }
@@ -125,14 +128,14 @@ abstract class RestoreContract {
   @Test
   void restoreThatIsKilledLeavesAnEmptyStore() throws Exception {
     Path snapshot;
-    try (Server source = Rowan.overSqlite();
+    try (Server source = Embedded.overSqlite();
         Client client = source.client()) {
       fill(client);
       snapshot = Tools.save(source);
     }
     String served = newStore();
     killRestore(snapshot, served);
-    try (Server server = Rowan.over(served);
+    try (Server server = Embedded.over(served);
         Client client = server.client()) {
       RangeResponse all = client.kv().range(Requests.all().build());
       assertThat(all.getCount()).isZero();
@@ -158,7 +161,7 @@ abstract class RestoreContract {
 
   private void killRestore(Path snapshot, String endpoint) throws Exception {
     long before = bytes(endpoint);
-    try (ServerProcess restoring = Rowan.restoring(snapshot, endpoint)) {
+    try (ServerProcess restoring = Rowan.command(List.of(Tools.restore(snapshot, endpoint)))) {
       await()
           .atMost(Duration.ofSeconds(60))
           .pollInterval(Duration.ofMillis(2))

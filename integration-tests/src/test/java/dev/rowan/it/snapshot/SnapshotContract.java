@@ -3,10 +3,9 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -55,7 +54,7 @@ abstract class SnapshotContract {
   }
 
   private Server rowanWithTheHistory() {
-    Server rowan = Rowan.over(newStore());
+    Server rowan = Embedded.over(newStore());
     try (Client client = rowan.client()) {
       assertThat(Histories.write(client)).isEqualTo(compactRevision);
     }
@@ -92,7 +91,7 @@ abstract class SnapshotContract {
         Server restored = Tools.rowanOver(Tools.save(rowan), newStore())) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
       assertThat(identity(restored)).isNotEqualTo(identity(rowan));
-      restored.killAndStartAgain();
+      restored.restart();
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
   }
@@ -136,7 +135,7 @@ abstract class SnapshotContract {
       assertThat(client.kv().range(Requests.all().build()).getCount())
           .isEqualTo(expected.keys().size() + 1);
     }
-    server.killAndStartAgain();
+    server.restart();
     try (Client client = server.client()) {
       assertThat(client.kv().range(Requests.all().setCountOnly(true).build()).getCount())
           .isEqualTo(expected.keys().size() + 1);
@@ -147,7 +146,7 @@ abstract class SnapshotContract {
   @Test
   void storeWithoutLiveKeysKeepsItsRevision() {
     try (Server oracle = Etcd.start();
-        Server rowan = Rowan.over(newStore())) {
+        Server rowan = Embedded.over(newStore())) {
       for (Server server : List.of(oracle, rowan)) {
         try (Client client = server.client()) {
           Histories.writeNothingThatLives(client);
@@ -265,9 +264,6 @@ abstract class SnapshotContract {
   }
 
   private static void assertRejected(Path file, String store, String why, String... flags) {
-    ServerProcess rejected = Rowan.restore(file, store, flags);
-    assertThat(rejected.awaitExit()).as(rejected.log()).isEqualTo(1);
-    assertThat(rejected.log()).contains(why);
-    assertThat(rejected.log()).hasLineCount(1);
+    assertThat(Embedded.failure(Tools.restore(file, store, flags))).contains(why).hasLineCount(1);
   }
 }

@@ -1,5 +1,6 @@
 package dev.rowan.it.snapshot;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Rowan over SQLite. */
+@Suite.Backup
 final class SqliteRestoreIT extends RestoreContract {
   @Override
   String newStore() {

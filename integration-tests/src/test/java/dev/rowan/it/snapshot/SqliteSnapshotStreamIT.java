@@ -1,9 +1,11 @@
 package dev.rowan.it.snapshot;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import java.nio.file.Path;
 
 /** Rowan over SQLite. */
+@Suite.Backup
 final class SqliteSnapshotStreamIT extends SnapshotStreamContract {
   @Override
   String newStore() {

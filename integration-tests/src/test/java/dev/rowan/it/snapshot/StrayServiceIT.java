@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * {@code rowan kine} searches two databases, and each of them with and without libpq's settings.
  */
+@Suite.Backup
 final class StrayServiceIT {
   @Test
   void storeInKinesDatabaseIsFoundIfAServiceLeadsNowhere(@TempDir Path folder) throws Exception {

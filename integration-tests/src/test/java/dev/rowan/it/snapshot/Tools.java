@@ -3,15 +3,15 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.ServerProcess;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoProgram;
-import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** What an operator does with snapshots, by the tools that an operator has. */
 final class Tools {
@@ -60,8 +60,14 @@ final class Tools {
 
   /** {@code rowan restore} into a store, and a Rowan over it. */
   static Server rowanOver(Path snapshot, String endpoint, String... flags) {
-    ServerProcess restored = Rowan.restore(snapshot, endpoint, flags);
-    assertThat(restored.awaitExit()).as(restored.log()).isZero();
-    return Rowan.over(endpoint);
+    Embedded.output(restore(snapshot, endpoint, flags));
+    return Embedded.over(endpoint);
+  }
+
+  /** The arguments of {@code rowan restore}. */
+  static String[] restore(Path snapshot, String endpoint, String... flags) {
+    return Stream.concat(
+            Stream.of("restore", snapshot.toString(), "--endpoint=" + endpoint), Stream.of(flags))
+        .toArray(String[]::new);
   }
 }

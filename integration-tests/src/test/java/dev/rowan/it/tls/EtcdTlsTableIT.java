@@ -1,6 +1,7 @@
 package dev.rowan.it.tls;
 
 import dev.rowan.harness.Required;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Proves what the table expects. */
+@Suite.Etcd
 final class EtcdTlsTableIT extends TlsTableContract {
   EtcdTlsTableIT() {
     super(false);

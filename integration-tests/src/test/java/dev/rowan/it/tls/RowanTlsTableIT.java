@@ -3,12 +3,14 @@ package dev.rowan.it.tls;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Launcher;
 import dev.rowan.raft.transport.Frame;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
 
+@Suite.Ci
 final class RowanTlsTableIT extends TlsTableContract {
   RowanTlsTableIT() {
     super(true);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Rowan;
@@ -26,6 +27,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** What a collector gets of calls that their callers follow. */
+@Suite.Clients
 final class TracingIT {
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
   private static final String CALLER = "b7ad6b7169203331";

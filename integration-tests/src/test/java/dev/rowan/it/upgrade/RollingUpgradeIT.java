@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * Members of the released version and of today's form one quorum, and open each other's data
  * directories. The members use TLS, unless {@code -Drowan.upgrade.plain=true} is set.
  */
+@Suite.Quorum
 final class RollingUpgradeIT {
   private static final boolean PLAIN = Boolean.getBoolean("rowan.upgrade.plain");
   private static final String SCHEME = PLAIN ? "http" : "https";

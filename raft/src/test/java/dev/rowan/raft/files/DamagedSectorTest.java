@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** A disk loses a sector of the newest log file, which then reads as zeros. */
+@Suite.Ci
 class DamagedSectorTest {
   private static final int SECTOR = SegmentFile.SECTOR_BYTES;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Asked;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Folders;
@@ -32,6 +33,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Ci
 class RaftFolderTest {
   private static final LeadershipListener NOBODY = (term, leader) -> {};
 

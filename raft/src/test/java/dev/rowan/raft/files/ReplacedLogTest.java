@@ -3,6 +3,7 @@ package dev.rowan.raft.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Ledger;
 import dev.rowan.raft.LogPosition;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader's state has other entries than the log of the member that gets it. */
+@Suite.Ci
 class ReplacedLogTest {
   @TempDir Path folder;
 

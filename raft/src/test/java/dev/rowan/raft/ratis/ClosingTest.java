@@ -3,6 +3,7 @@ package dev.rowan.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Ci
 class ClosingTest {
   @TempDir Path folder;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Folders;
 import dev.rowan.raft.Ledger;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Ci
 class VotesTest {
   /** The members answer each other within two heartbeats, also on a busy machine. */
   private static final RaftConfig.Timing SLOW_HEARTBEATS =

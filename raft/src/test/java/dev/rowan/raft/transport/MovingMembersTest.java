@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members whose addresses change, or that have several. */
+@Suite.Quorum
 class MovingMembersTest {
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 20, 1_000, 1 << 22, 20, 5, 4 << 10);

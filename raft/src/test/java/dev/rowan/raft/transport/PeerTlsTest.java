@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Ci
 class PeerTlsTest {
   @TempDir Path folder;
 

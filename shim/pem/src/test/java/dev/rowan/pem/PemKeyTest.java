@@ -3,6 +3,7 @@ package dev.rowan.pem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.Suite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.InvalidKeyException;
@@ -25,6 +26,7 @@ class PemKeyTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2048, 4096})
+  @Suite.Ci
   void rsaKeysAreReadInBothForms(int bits) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(bits);

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.StoreConfig;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is archived, also while the bucket fails. */
+@Suite.Seeds
 final class ArchiverTest extends BackedUpStores {
   @Test
   void restoreHasTheRevisionsAndLeasesOfTheStore() throws Exception {
@@ -266,8 +269,7 @@ final class ArchiverTest extends BackedUpStores {
 
   @Test
   void everyRestoreEqualsTheStoreThroughRandomKillsAndFaults() throws Exception {
-    long seed = Long.getLong("rowan.seed", System.nanoTime());
-    System.out.println("seed " + seed);
+    long seed = Seed.get();
     Random random = new Random(seed);
     String disk = "first";
     Map<Long, Map<String, LogRow>> states = new HashMap<>();

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -13,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
+@Suite.Seeds
 class YamlPrinterTest {
   /** What makes a difference in YAML, beside letters and digits. */
   private static final String[] PIECES = {
@@ -90,7 +93,7 @@ class YamlPrinterTest {
 
   @Test
   void everyTextIsReadBackAsItWas() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 2_000; i++) {
       StringBuilder text = new StringBuilder();

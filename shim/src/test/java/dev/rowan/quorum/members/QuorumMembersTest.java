@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
 import dev.rowan.proto.etcdserverpb.MemberAddResponse;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** CL-1 to CL-6 and M-7, over members that run. */
+@Suite.Ci
 class QuorumMembersTest {
   @TempDir Path folder;
 

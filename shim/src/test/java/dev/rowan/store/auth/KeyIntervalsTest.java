@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** a permission must cover a single key; together they must cover a range. */
+@Suite.Seeds
 class KeyIntervalsTest {
   private static final String OPEN = "\0";
 
@@ -99,7 +102,7 @@ class KeyIntervalsTest {
 
   @Test
   void theUnionIsThatOfTheKeys() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 2_000; round++) {
       List<KeyRange> granted = new ArrayList<>();

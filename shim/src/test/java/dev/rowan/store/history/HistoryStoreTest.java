@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.History;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.KeyFilter;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Seeds
 class HistoryStoreTest {
   static final HistoryConfig ALL =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
@@ -78,7 +81,7 @@ class HistoryStoreTest {
   /** Pages of all sizes, at all revisions, while rows move a few at a time. */
   @Test
   void thePastIsTheSameWhileRowsMove() throws Exception {
-    long seed = new Random().nextLong();
+    long seed = Seed.get();
     Random random = new Random(seed);
     try (SmallStore store = SmallStore.keeping(folder)) {
       HistoryModel model = new HistoryModel(store);

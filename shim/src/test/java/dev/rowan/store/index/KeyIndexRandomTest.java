@@ -3,6 +3,8 @@ package dev.rowan.store.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.RowId;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -19,12 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Random histories against {@link KeyModel}. Replay one with {@code -Drowan.seed=} and the number
  * that the failed run printed.
  */
+@Suite.Seeds
 class KeyIndexRandomTest {
-  private static final long SEED = Long.getLong("rowan.seed", new Random().nextLong());
-
-  static {
-    System.out.println("KeyIndexRandomTest: rowan.seed=" + SEED);
-  }
+  private static final long SEED = Seed.get();
 
   private final KeyIndex index = new KeyIndex();
   private KeyModel model = new KeyModel();

@@ -3,6 +3,8 @@ package dev.rowan.store.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Suite.Seeds
 class KvHasherTest {
   @TempDir Path folder;
   private SmallStore store;
@@ -76,8 +79,7 @@ class KvHasherTest {
   /** T-4: the table may hold any part of the garbage. */
   @Test
   void howFarPruningHasComeMakesNoDifference() throws LogException {
-    long seed = System.nanoTime();
-    System.out.println("seed " + seed);
+    long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 12; round++) {
       for (int i = 0; i < 40; i++) {

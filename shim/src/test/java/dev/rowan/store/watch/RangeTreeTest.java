@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -16,15 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Random changes, compared with a plain list. Replay a run with {@code -Drowan.seed=} and the
  * number that it printed.
  */
+@Suite.Seeds
 class RangeTreeTest {
-  private static final long SEED = Long.getLong("rowan.seed", new Random().nextLong());
+  private static final long SEED = Seed.get();
 
   /** Few bytes, so that ranges meet, and both signs, so that their order matters. */
   private static final byte[] BYTES = {0, 1, 'a', 'b', 127, -128, -1};
-
-  static {
-    System.out.println("RangeTreeTest: rowan.seed=" + SEED);
-  }
 
   private final RangeTree<KeyRange> tree = new RangeTree<>();
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
@@ -29,13 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
  * order. Replay a run with {@code -Drowan.seed=} and the number that it printed; threads may still
  * take other turns.
  */
+@Suite.Seeds
 class WatchHubRandomTest {
-  private static final long SEED = Long.getLong("rowan.seed", new Random().nextLong());
+  private static final long SEED = Seed.get();
   private static final String KEYS = "abcdef";
-
-  static {
-    System.out.println("WatchHubRandomTest: rowan.seed=" + SEED);
-  }
 
   @TempDir Path folder;
   private final Random random = new Random(SEED);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -21,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The reader reads what the writer wrote. Integration tests show that bbolt reads it too. */
+@Suite.Seeds
 class BoltTest {
   @TempDir Path folder;
 
@@ -191,10 +194,11 @@ class BoltTest {
 
   /** Whichever byte is wrong, the reader returns entries or throws this one exception. */
   @Test
+  @Suite.Ci
   void damageIsRejectedOrHarmlessNeverAFailure() throws IOException {
     write(Map.of("key", numbers(3000, 10), "lease", numbers(3, 5000)));
     byte[] whole = Files.readAllBytes(file());
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     int rejected = 0;
     for (int i = 0; i < 2000; i++) {

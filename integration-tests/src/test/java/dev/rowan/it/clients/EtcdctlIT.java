@@ -3,6 +3,8 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Server;
 import java.io.BufferedReader;
@@ -18,15 +20,13 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /** etcdctl against one Rowan: what it prints is what it prints with etcd. */
 @TestInstance(Lifecycle.PER_CLASS)
-abstract class EtcdctlContract {
+@Suite.Ci
+final class EtcdctlIT {
   private Server server;
-
-  /** Starts a server over an empty store. */
-  abstract Server start();
 
   @BeforeAll
   void startServer() {
-    server = start();
+    server = Embedded.overSqlite();
   }
 
   @AfterAll
@@ -202,7 +202,7 @@ abstract class EtcdctlContract {
   /** On a server of its own: while auth is on, nothing goes without a user. */
   @Test
   void usersMayDoWhatTheirRolesSay() {
-    try (Server own = start()) {
+    try (Server own = Embedded.overSqlite()) {
       String endpoint = "--endpoints=http://127.0.0.1:" + own.port();
       assertThat(ok(endpoint, "user", "add", "root:secret")).isEqualTo("User root created\n");
       assertThat(ok(endpoint, "user", "add", "alice:pw")).isEqualTo("User alice created\n");

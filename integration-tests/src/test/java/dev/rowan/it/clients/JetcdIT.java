@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
@@ -43,18 +45,16 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /** jetcd, a Java client of etcd, against Rowan. */
 @TestInstance(Lifecycle.PER_CLASS)
-abstract class JetcdContract {
+@Suite.Ci
+final class JetcdIT {
   private static final long SECONDS_MAX = 30;
 
   private Server server;
   private Client client;
 
-  /** Starts a server over an empty store. */
-  abstract Server start();
-
   @BeforeAll
   void open() {
-    server = start();
+    server = Embedded.overSqlite();
     client = client(server).build();
   }
 
@@ -88,7 +88,7 @@ abstract class JetcdContract {
   /** On a server of its own: auth is of the whole store. */
   @Test
   void usersDoWhatTheirRolesAllow() throws Exception {
-    try (Server own = start();
+    try (Server own = Embedded.overSqlite();
         Client nobody = client(own).build();
         Client root = client(own).user(bytes("root")).password(bytes("secret")).build();
         Client alice = client(own).user(bytes("alice")).password(bytes("hers")).build()) {

@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -29,7 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The Lock service with more waiters than a server has threads. */
-abstract class LockContract {
+@Suite.Clients
+final class LockIT {
   private static final int WAITERS = 1_500;
   private static final int THREADS_MAX = 100;
 
@@ -40,12 +43,9 @@ abstract class LockContract {
   private Server server;
   private Client holder;
 
-  /** Starts a server over an empty store. */
-  abstract Server start(String... flags);
-
   @BeforeEach
   void open() {
-    server = start("--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
+    server = Rowan.overSqlite("--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
     holder = server.client();
     for (int lease = 1; lease <= WAITERS + 1; lease++) {
       var _ =

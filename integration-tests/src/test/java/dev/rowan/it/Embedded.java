@@ -1,0 +1,99 @@
+package dev.rowan.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.cli.Main;
+import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Runs Rowan's servers and commands in this JVM. Each server is ready when it is returned. */
+public final class Embedded implements Server.Running {
+  private final String[] arguments;
+  private EmbeddedRowan rowan;
+
+  private Embedded(List<String> arguments) {
+    this.arguments = arguments.toArray(String[]::new);
+    this.rowan = EmbeddedRowan.start(this.arguments);
+  }
+
+  /** Starts a server on a new SQLite file. */
+  public static Server overSqlite(String... flags) {
+    Path folder = Server.newFolder("embedded");
+    return start(folder, "sqlite://" + folder.resolve("rowan.db"), flags);
+  }
+
+  /** Starts a server on a new PostgreSQL database. */
+  public static Server overPostgres(String... flags) {
+    return over(PostgresServer.shared().newDatabase(), flags);
+  }
+
+  /** Starts a server on a new MariaDB database. */
+  public static Server overMariaDb(String... flags) {
+    return over(MariaDbServer.shared().newDatabase(), flags);
+  }
+
+  /** Starts a server on a database that may hold data. */
+  public static Server over(String endpoint, String... flags) {
+    return start(Server.newFolder("embedded"), endpoint, flags);
+  }
+
+  /** Starts a new quorum. */
+  public static List<Server> quorum(int count, String... flags) {
+    return Members.start(
+        count,
+        (name, peerPort, cluster) ->
+            overSqlite(
+                Stream.concat(Members.flags(name, peerPort, cluster).stream(), Stream.of(flags))
+                    .toArray(String[]::new)));
+  }
+
+  private static Server start(Path folder, String endpoint, String... flags) {
+    int port = Ports.free();
+    Embedded running = new Embedded(Rowan.arguments(port, endpoint, flags));
+    return new Server("embedded", running, port, folder, List.of());
+  }
+
+  /** Runs a command that is no server, such as {@code rowan copy}, to its end. */
+  public static Exec command(List<String> arguments) {
+    var output = new ByteArrayOutputStream();
+    var printed = new PrintStream(output, true, UTF_8);
+    int status = Main.run(arguments, Map.of(), printed, printed);
+    return new Exec(status, output.toString(UTF_8));
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  public static String output(String... arguments) {
+    return ended(0, arguments);
+  }
+
+  /** Runs a command that must fail, and returns its output. */
+  public static String failure(String... arguments) {
+    return ended(1, arguments);
+  }
+
+  private static String ended(int status, String... arguments) {
+    Exec ended = command(List.of(arguments));
+    assertThat(ended.status()).as(ended.output()).isEqualTo(status);
+    return ended.output();
+  }
+
+  @Override
+  public void stop() {
+    rowan.close();
+  }
+
+  @Override
+  public void startAgain() {
+    rowan = EmbeddedRowan.start(arguments);
+  }
+}

@@ -1,0 +1,139 @@
+package dev.rowan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Suite;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Every test of every module runs in one suite, and depends on neither luck nor a pause. */
+final class SuitesTest {
+  private static final Pattern TEST_METHOD =
+      Pattern.compile("(?m)^  @(Test|ParameterizedTest|RepeatedTest|TestFactory|Nested)\\b");
+  private static final Pattern SUPERCLASS =
+      Pattern.compile("(?m)^[a-z ]*class \\w+\\s+extends (\\w+)");
+  private static final Pattern SUITE_OF_CLASS = Pattern.compile("(?m)^@Suite\\.(?!Seeds)(\\w+)");
+  private static final Pattern SUITE_OF_METHOD = Pattern.compile("(?m)^ +@Suite\\.(?!Seeds)(\\w+)");
+
+  /** The text of each test source, by its path in the project. */
+  private static final Map<String, String> SOURCES = new TreeMap<>();
+
+  @BeforeAll
+  static void readSources() throws IOException {
+    for (Path source : Sources.all()) {
+      String path = Sources.ROOT.relativize(source).toString();
+      if (path.contains("/src/test/") && !source.endsWith("SuitesTest.java")) {
+        SOURCES.put(path, Files.readString(source));
+      }
+    }
+  }
+
+  /** Maven finds tests by their names, and runs integration tests in one module. */
+  @Test
+  void everyTestClassBelongsToOneSuite() {
+    List<String> classes =
+        SOURCES.keySet().stream()
+            .filter(path -> !isAbstract(SOURCES.get(path)) && hasTests(SOURCES.get(path)))
+            .toList();
+
+    assertThat(classes)
+        .hasSizeGreaterThan(300)
+        .allSatisfy(path -> {
+          List<String> suites = Documents.groups(SUITE_OF_CLASS, SOURCES.get(path));
+          assertThat(path).matches(".*Test\\.java|integration-tests/src/.*IT\\.java");
+          if (path.startsWith("packaging/")) {
+            assertThat(suites).as(path).containsExactly("Packages");
+          } else {
+            assertThat(suites).as(path).hasSizeBetween(path.endsWith("IT.java") ? 1 : 0, 1);
+          }
+        });
+  }
+
+  private static boolean isAbstract(String source) {
+    return Pattern.compile("(?m)^(public )?abstract class ").matcher(source).find();
+  }
+
+  private static boolean hasTests(String source) {
+    return TEST_METHOD.matcher(source).find()
+        || Documents.groups(SUPERCLASS, source).stream()
+            .flatMap(name ->
+                SOURCES.keySet().stream().filter(path -> path.endsWith("/" + name + ".java")))
+            .anyMatch(path -> hasTests(SOURCES.get(path)));
+  }
+
+  /** Tags add up. So a method can't run earlier than its class, and a superclass has no suite. */
+  @Test
+  void noTagContradictsAnother() {
+    SOURCES.forEach((path, source) -> {
+      List<String> ofClass = Documents.groups(SUITE_OF_CLASS, source);
+      List<String> ofMethods = Documents.groups(SUITE_OF_METHOD, source);
+      assertThat(ofMethods).as(path).doesNotContain("Quick");
+      if (isAbstract(source)) {
+        assertThat(ofClass).as(path).isEmpty();
+      }
+      if (!Set.of("Quick", "Ci").containsAll(ofClass)) {
+        assertThat(ofMethods).as(path).isEmpty();
+      }
+    });
+    assertThat(matching("@(Tag|Disabled)\\b")).containsExactly("Suite.java");
+  }
+
+  @Test
+  void scriptAndManualKnowEveryArea() throws IOException {
+    List<String> areas =
+        Stream.of(Suite.class.getClasses())
+            .flatMap(suite -> Stream.of(suite.getAnnotationsByType(Tag.class)))
+            .map(Tag::value)
+            .filter(tag -> !Set.of("quick", "ci", "long").contains(tag))
+            .toList();
+    String script = Files.readString(Sources.ROOT.resolve(".ci/long"));
+
+    assertThat(
+            Documents.groups(Pattern.compile("(?m)^areas=\\((.*)\\)$"), script)
+                .getFirst()
+                .split(" ", -1))
+        .containsExactlyInAnyOrderElementsOf(areas);
+    assertThat(Documents.table(Documents.FOLDER.resolve("contributing.md"), "The long suite"))
+        .map(row -> Documents.plain(row.getFirst()))
+        .containsExactlyInAnyOrderElementsOf(areas);
+  }
+
+  /** The exceptions are a slow disk, a slow network and a client's pause before a retry. */
+  @Test
+  void testsAwaitConditionsAndNotTheClock() {
+    assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
+        .containsExactlyInAnyOrder("FaultyCalls.java", "TcpProxy.java", "Caller.java");
+    assertThat(
+            matching(
+                "\\.until\\(\\s*\\(\\) ->\\s*(System\\.(nanoTime|currentTimeMillis)|Instant\\.now|since\\()"))
+        .isEmpty();
+    assertThat(matching("\\.forever\\(\\)")).isEmpty();
+  }
+
+  @Test
+  void randomChoicesHaveAFixedSeed() {
+    assertThat(
+            matching(
+                "new (Splittable)?Random\\((\\)|System\\.)|ThreadLocalRandom|Math\\.random|(?i:seed) = .*System\\.(nano|current)"))
+        .isEmpty();
+  }
+
+  /** The names of the files in which a pattern occurs. */
+  private static List<String> matching(String regex) {
+    Pattern pattern = Pattern.compile(regex);
+    return SOURCES.keySet().stream()
+        .filter(path -> pattern.matcher(SOURCES.get(path)).find())
+        .map(path -> path.substring(path.lastIndexOf('/') + 1))
+        .toList();
+  }
+}
