@@ -53,6 +53,9 @@ MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=a
 # A build is over before the optimising compiler pays off.
 MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m $MAVEN_OPTS"
 # The compiler runs in this JVM. The default collector would slow it down.
-case $MAVEN_OPTS in *GC* | *-Xm*) ;; *) MAVEN_OPTS="-XX:+UseParallelGC -Xms768m $MAVEN_OPTS" ;; esac
+case "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+  *GC*) ;;
+  *) MAVEN_OPTS="-XX:+UseParallelGC $MAVEN_OPTS" ;;
+esac
 export MAVEN_OPTS
 exec "$maven/bin/mvn" "$@"

@@ -87,6 +87,9 @@
     <!-- A test fails when it takes longer. An integration test may have to build a Go program. -->
     <test.limit>5m</test.limit>
     <it.limit>15m</it.limit>
+    <!-- Seconds after which a module's tests end. JUnit can't limit constructors and static initialisers. -->
+    <surefire.timeout>1200</surefire.timeout>
+    <failsafe.timeout>2400</failsafe.timeout>
     <!-- Most tests end before the optimising compiler pays off. .ci/long seeds uses it. -->
     <test.jit.level>1</test.jit.level>
     <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.timeout.thread.mode.default=separate_thread -Djunit.jupiter.execution.timeout.threaddump.enabled=true</test.jvm.flags>
@@ -535,6 +538,20 @@
                   </rules>
                 </configuration>
               </execution>
+              <execution>
+                <id>no-tests</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <alwaysFail>
+                      <message>-Plint makes no server to test. Run ./mvnw -Plint and ./mvnw verify separately.</message>
+                    </alwaysFail>
+                  </rules>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
           <plugin>
@@ -593,7 +610,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Tests of any suite, of which -Dgroups chooses some. A missing program then fails its test. -->
+      <!-- Enables all suites; -Dgroups selects tests. A missing program then fails its test. -->
       <id>full</id>
       <properties>
         <excludedGroups></excludedGroups>
@@ -601,7 +618,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- A test that is named runs whatever its suite is. -->
+      <!-- With -Dtest, the tests that -Dtest and -Dit.test name run whatever their suite is. -->
       <id>named-tests</id>
       <activation>
         <property>

@@ -18,6 +18,15 @@ phase() {
   return $status
 }
 
+# suite NAME OPTION...: runs tests of any suite with Maven, and fails if none ran.
+suite() {
+  ./mvnw -B -ntp verify -Pfull -Dsurefire.reportNameSuffix="$1" "${@:2}" || return
+  if ! grep -qs '<testcase' /dev/null ./*/target/*-reports/TEST-*-"$1".xml; then
+    echo "no test of the suite $1 ran" >&2
+    return 1
+  fi
+}
+
 report() {
   local reports=(./*/target/*-reports/TEST-*.xml ./*/*/target/*-reports/TEST-*.xml)
   echo "The phases:"
@@ -26,4 +35,5 @@ report() {
   [ ${#reports[@]} = 0 ] || "$JAVA_HOME/bin/java" .ci/Report.java "${reports[@]}"
 }
 
-trap 'jobs -p | xargs -r kill 2>/dev/null || true; report' EXIT
+# A job in the background has its own process group.
+trap 'for job in $(jobs -p); do kill -- "-$job" 2>/dev/null || true; done; report' EXIT

@@ -95,7 +95,7 @@
           <!-- Most tests wait for servers. Each JVM has ports of its own, see Ports. -->
           <forkCount>3</forkCount>
           <reuseForks>true</reuseForks>
-          <!-- Conformance takes longest, and then starts early. -->
+          <!-- In the quick suite, conformance takes longest, and this starts it first. -->
           <runOrder>alphabetical</runOrder>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <environmentVariables>

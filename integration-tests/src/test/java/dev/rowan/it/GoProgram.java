@@ -7,7 +7,6 @@ public enum GoProgram {
   ETCDUTL("etcdutl"),
   KUBE_APISERVER("kube-apiserver"),
   KUBE_APISERVER_1_36("kube-apiserver-1.36"),
-
   CLIENTCHECK("clientcheck"),
   SYNCCHECK("synccheck"),
   KUBECHECK("kubecheck"),

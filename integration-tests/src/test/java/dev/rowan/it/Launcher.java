@@ -146,7 +146,7 @@ public final class Launcher {
 
     /**
      * Trains the class caches that {@code -Drowan.caches} names, and marks the others as failed. So
-     * no training runs beside a test. A cache pays off after about 50 starts.
+     * no training runs during a test. A cache pays off after about 50 starts.
      */
     private static void train(Path folder) throws IOException {
       List<String> wanted = List.of(System.getProperty("rowan.caches", "").split(",", -1));

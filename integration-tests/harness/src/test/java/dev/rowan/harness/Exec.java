@@ -17,7 +17,7 @@ public record Exec(int status, String output) {
   private static final int NOT_STARTED = 127;
 
   /** Timeout of a command. It is long because kubecheck waits until namespaces are deleted. */
-  private static final Duration RUN_MAX = Duration.ofMinutes(16);
+  private static final Duration RUN_MAX = Duration.ofMinutes(14);
 
   /** Runs a command that must succeed, and returns its output. */
   public static String output(String... command) {

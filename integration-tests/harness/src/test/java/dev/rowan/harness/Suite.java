@@ -27,14 +27,14 @@ public final class Suite {
   @Tag("ci")
   public @interface Ci {}
 
-  /** Faults and changes of a quorum. */
+  /** Faults, changes and upgrades of a quorum. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("quorum")
   public @interface Quorum {}
 
-  /** Faults, failovers and proxies of databases, and their several instances. */
+  /** Faults, failovers and proxies of databases, and several instances on one database. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
@@ -62,7 +62,7 @@ public final class Suite {
   @Tag("etcd")
   public @interface Etcd {}
 
-  /** The launcher, the distribution, the image, the chart and the upgrade. */
+  /** The launcher, the distribution, the image and the chart. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")

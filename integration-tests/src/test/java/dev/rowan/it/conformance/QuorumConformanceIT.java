@@ -6,13 +6,9 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
 
-/**
- * A follower of a quorum of three. {@code -Drowan.quorum.all=true} adds the cases that need a new
- * quorum each.
- */
+/** A follower of a quorum of three. */
 @Suite.Ci
 final class QuorumConformanceIT extends ConformanceContract {
-  private static final boolean ALL = Boolean.getBoolean("rowan.quorum.all");
   private static final int MEMBERS = 3;
 
   @Override
@@ -25,8 +21,9 @@ final class QuorumConformanceIT extends ConformanceContract {
     return ofAnyCluster();
   }
 
+  /** {@link QuorumFreshConformanceIT} has them. */
   @Override
   protected boolean withFreshStores() {
-    return ALL;
+    return false;
   }
 }

@@ -6,6 +6,7 @@ import dev.rowan.harness.Suite;
 
 /** Rowan over PostgreSQL. */
 @Suite.Ci
+@Suite.Seeds
 final class PostgresFaultsIT extends DatabaseFaultsContract {
   @Override
   DatabaseServer startDatabase() {

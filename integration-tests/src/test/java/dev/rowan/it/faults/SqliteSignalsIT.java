@@ -6,6 +6,7 @@ import dev.rowan.it.Server;
 
 /** Rowan over SQLite. */
 @Suite.Ci
+@Suite.Seeds
 final class SqliteSignalsIT extends SignalsContract {
   @Override
   Server start() {

@@ -1,22 +1,19 @@
 package dev.rowan.it.http;
 
-import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Rowan over SQLite, on the port that gRPC uses too. */
 @Suite.Quick
 final class SqliteHttpConformanceIT extends HttpConformanceContract {
-  private final int port = Ports.free();
-
   @Override
   Server startSubject() {
-    return Embedded.overSqlite("--listen-client-http-urls=http://127.0.0.1:" + port);
+    return Embedded.overSqlite();
   }
 
   @Override
   int httpPort(Server subject) {
-    return port;
+    return subject.port();
   }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.TestFactory;
  *
  * <ul>
  *   <li>{@code -Drowan.linearizability.seconds} sets the total duration.
- *   <li>{@code -Drowan.seed} repeats the random choices, but not its timing.
+ *   <li>{@code -Drowan.seed} repeats the random choices, but not their timing.
  *   <li>{@code -Drowan.linearizability.compact=true} adds compactions.
  * </ul>
  */
@@ -62,7 +62,6 @@ abstract class LinearizabilityContract {
 
   private void run(long seed, SplittableRandom random, Duration time)
       throws InterruptedException, ExecutionException, IOException {
-
     boolean compacting = Boolean.getBoolean("rowan.linearizability.compact");
     try (Subject subject = start()) {
       RandomRun run = new RandomRun(subject, random, compacting);

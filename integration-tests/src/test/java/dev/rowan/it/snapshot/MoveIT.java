@@ -10,6 +10,7 @@ import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Launcher;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.net.tls.Authority;
@@ -129,11 +130,14 @@ final class MoveIT {
       Tools.etcdctl(etcd, "user", "grant-role", "alice", "reader");
       Tools.etcdctl(etcd, "auth", "enable");
 
-      assertThat(
-              Embedded.failure(
-                  "import", "--from", url(etcd), "--user=alice:hers", "--endpoint=" + newFile()))
-          .contains("permission denied")
-          .doesNotContain("alice:hers");
+      // In a process, so that log lines are checked too.
+      try (ServerProcess denied =
+          Rowan.command(
+              List.of(
+                  "import", "--from", url(etcd), "--user=alice:hers", "--endpoint=" + newFile()))) {
+        assertThat(denied.awaitExit()).as(denied.log()).isEqualTo(1);
+        assertThat(denied.log()).contains("permission denied").doesNotContain("alice:hers");
+      }
       assertThat(
               Embedded.failure(
                   "import", "--from", url(etcd), "--user=alice:no", "--endpoint=" + file))

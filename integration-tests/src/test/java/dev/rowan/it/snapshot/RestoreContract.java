@@ -91,9 +91,7 @@ abstract class RestoreContract {
     try (Client client = source.client()) {
       String token = login(client);
       assertThat(get(client, token, "a/1").getCount()).isEqualTo(1);
-      String store = newStore();
-      Embedded.output(Tools.restore(snapshot, store));
-      try (Server restored = Rowan.over(store);
+      try (Server restored = Rowan.over(Tools.restored(snapshot, newStore()));
           Client there = restored.client()) {
         assertThat(accounts(restored)).isEqualTo(before);
         assertThatThrownBy(() -> get(there, token, "a/1"))

@@ -3,9 +3,11 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -88,10 +90,10 @@ abstract class SnapshotContract {
   @Test
   void rowanRestoresRowansSnapshot() {
     try (Server rowan = rowanWithTheHistory();
-        Server restored = Tools.rowanOver(Tools.save(rowan), newStore())) {
+        Server restored = Rowan.over(Tools.restored(Tools.save(rowan), newStore()))) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
       assertThat(identity(restored)).isNotEqualTo(identity(rowan));
-      restored.restart();
+      restored.killAndStartAgain();
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
   }
@@ -260,7 +262,11 @@ abstract class SnapshotContract {
     try (Server restored = Tools.rowanOver(snapshot, store)) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
-    assertRejected(snapshot, store, "is not empty");
+    // Only a process shows that no log line joins the message.
+    try (ServerProcess rejected = Rowan.command(List.of(Tools.restore(snapshot, store)))) {
+      assertThat(rejected.awaitExit()).as(rejected.log()).isEqualTo(1);
+      assertThat(rejected.log()).contains("is not empty").hasLineCount(1);
+    }
   }
 
   private static void assertRejected(Path file, String store, String why, String... flags) {

@@ -60,8 +60,13 @@ final class Tools {
 
   /** {@code rowan restore} into a store, and a Rowan over it. */
   static Server rowanOver(Path snapshot, String endpoint, String... flags) {
+    return Embedded.over(restored(snapshot, endpoint, flags));
+  }
+
+  /** Runs {@code rowan restore}, and returns the endpoint. */
+  static String restored(Path snapshot, String endpoint, String... flags) {
     Embedded.output(restore(snapshot, endpoint, flags));
-    return Embedded.over(endpoint);
+    return endpoint;
   }
 
   /** The arguments of {@code rowan restore}. */

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JwtOptionsTest {
   private static final Duration TTL = Duration.ofMinutes(5);
 
-  /** All RSA methods share one, because generating it takes long. */
+  /** All RSA methods share one key pair, because generating it takes long. */
   private static KeyPair rsaPair;
 
   @TempDir Path folder;

@@ -1,0 +1,22 @@
+package dev.rowan.it.http;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Server;
+
+/** Rowan with a separate port for HTTP. */
+@Suite.Ci
+final class HttpPortConformanceIT extends HttpConformanceContract {
+  private final int port = Ports.free();
+
+  @Override
+  Server startSubject() {
+    return Embedded.overSqlite("--listen-client-http-urls=http://127.0.0.1:" + port);
+  }
+
+  @Override
+  int httpPort(Server subject) {
+    return port;
+  }
+}
