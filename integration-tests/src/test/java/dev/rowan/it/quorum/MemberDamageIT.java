@@ -156,7 +156,7 @@ final class MemberDamageIT {
 
   /** And what the message says to do about it helps. */
   @Test
-  @Order(Order.DEFAULT + 2)
+  @Order(Order.DEFAULT + 3)
   void flippedByteIsNamedAndTheMemberIsReplaced() throws Exception {
     Path segment = newestSegment();
     int middle = end(segment) / 2;
@@ -209,17 +209,19 @@ final class MemberDamageIT {
 
   /** It might vote twice in a term, and not know of what it has acknowledged. */
   @Test
-  @Order(Order.DEFAULT + 3)
+  @Order(Order.DEFAULT + 2)
   void missingLogIsNamedWhetherTheOthersRunOrNot() throws Exception {
     QuorumGroup.delete(data().resolve("raft"));
 
     assertThat(rejection()).contains("has already been bootstrapped");
 
-    for (int i = 0; i < 3; i++) {
-      if (i != damaged) {
-        group.kill(i);
-      }
+    List<Integer> others = List.of((damaged + 1) % 3, (damaged + 2) % 3);
+    others.forEach(group::kill);
+    try {
+      assertThat(rejection()).contains("is missing, though its state is at entry", WHAT_TO_DO);
+    } finally {
+      // Neither is ready before the other runs.
+      others.stream().map(group::start).toList().forEach(ServerProcess::awaitReady);
     }
-    assertThat(rejection()).contains("is missing, though its state is at entry", WHAT_TO_DO);
   }
 }
