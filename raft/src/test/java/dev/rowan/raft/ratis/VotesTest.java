@@ -17,6 +17,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +39,31 @@ class VotesTest {
 
       assertThat(syncs.paths()).anyMatch(path -> path.endsWith("current"));
     }
+  }
+
+  /** Of two members, the follower has voted for the leader, and that vote is its last. */
+  @Test
+  void candidatesOwnVoteIsOnTheDiskUnderItsNameBeforeItAsks() throws Exception {
+    try (Syncs syncs = new Syncs();
+        Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(2)) {
+      cluster.write("elected");
+      cluster.awaitSame("elected");
+      Path leader = cluster.folder(cluster.awaitLeader());
+      Path follower = cluster.folder(cluster.aFollower());
+
+      List<Path> synced = syncs.paths();
+
+      assertThat(synced.subList(lastVote(synced, leader), lastVote(synced, follower)))
+          .anyMatch(path -> path.startsWith(leader) && path.endsWith("current"));
+    }
+  }
+
+  /** The index of the last sync of the file that holds a member's vote. */
+  private static int lastVote(List<Path> synced, Path member) {
+    return IntStream.range(0, synced.size())
+        .filter(i -> synced.get(i).startsWith(member) && synced.get(i).endsWith("raft-meta.tmp"))
+        .max()
+        .orElseThrow();
   }
 
   /** Three members, of which only the first was restored. None runs yet. */
