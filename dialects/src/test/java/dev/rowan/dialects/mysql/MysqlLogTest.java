@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-@Suite.Ci
+@Suite.Databases
 final class MysqlLogTest extends ServerLogContract {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlLogTest.class);
 

@@ -5,7 +5,7 @@ import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
 /** Rowan over PostgreSQL. */
-@Suite.Ci
+@Suite.Databases
 @Suite.Seeds
 final class PostgresSequenceIT extends SequenceContract {
   @Override

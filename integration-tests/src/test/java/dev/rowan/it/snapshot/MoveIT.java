@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Stores that move, by the commands of an operator. */
-@Suite.Ci
+@Suite.Backup
 final class MoveIT {
   private static String url(Server server) {
     return "http://127.0.0.1:" + server.port();

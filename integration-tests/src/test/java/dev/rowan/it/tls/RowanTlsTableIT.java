@@ -10,7 +10,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-@Suite.Ci
+@Suite.Clients
 final class RowanTlsTableIT extends TlsTableContract {
   RowanTlsTableIT() {
     super(true);

@@ -26,7 +26,7 @@ class PemKeyTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2048, 4096})
-  @Suite.Ci
+  @Suite.Clients
   void rsaKeysAreReadInBothForms(int bits) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(bits);
