@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * All addresses of the members, as the application knows them. Raft's own set has one place for
@@ -13,6 +14,8 @@ import java.util.Map;
 public final class PeerDirectory {
   private final List<List<PeerAddress>> expected;
   private volatile Listing listing = new Listing(Map.of(), false, false);
+
+  private volatile Set<Long> removed = Set.of();
 
   private record Listing(Map<Long, List<PeerAddress>> byId, boolean anySecure, boolean allSecure) {}
 
@@ -31,6 +34,15 @@ public final class PeerDirectory {
     List<PeerAddress> all = members.values().stream().flatMap(List::stream).toList();
     boolean any = all.stream().anyMatch(PeerAddress::secure);
     listing = new Listing(byId, any, any && all.stream().allMatch(PeerAddress::secure));
+  }
+
+  /** Replaces the ids of the members that the application has removed. */
+  public void setRemoved(Set<Long> ids) {
+    removed = Set.copyOf(ids);
+  }
+
+  public boolean isRemoved(long id) {
+    return removed.contains(id);
   }
 
   private static List<PeerAddress> secureFirst(List<PeerAddress> addresses) {

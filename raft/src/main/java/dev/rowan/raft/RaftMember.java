@@ -77,6 +77,15 @@ public interface RaftMember extends AutoCloseable {
         .collect(Collectors.toSet());
   }
 
+  /**
+   * The members that are known to have the entry with {@link #peers}. Empty until that change is
+   * complete and committed. Only a leader knows about the others.
+   */
+  Set<Long> withNewestMembers();
+
+  /** Whether all these members answer a call that begins now, within an election timeout. */
+  CompletableFuture<Boolean> allAnswer(Set<Long> peerIds);
+
   /** The progress of the other members; empty on a member that doesn't lead. */
   List<PeerProgress> progress();
 
@@ -91,14 +100,11 @@ public interface RaftMember extends AutoCloseable {
   CompletableFuture<Void> transferLeadership(long peerId);
 
   /**
-   * Adds a member that runs and waits to join. The future is completed when the member is up to
-   * date and a voter. Like every change of members, this works at any member. It fails with {@link
-   * RaftException.ChangeRejected} or {@link RaftException.NoLeader} if nothing was changed, and
-   * with {@link RaftException.UnknownOutcome} if that isn't known.
+   * Adds a member that runs and waits to join, without a vote. Like every change of members, this
+   * works at any member. It fails with {@link RaftException.ChangeRejected} or {@link
+   * RaftException.NoLeader} if nothing was changed, and with {@link RaftException.UnknownOutcome}
+   * if that isn't known.
    */
-  CompletableFuture<Void> addVoter(long peerId, String address);
-
-  /** Like {@link #addVoter}, without a vote. */
   CompletableFuture<Void> addLearner(long peerId, String address);
 
   /** Gives a learner a vote. Check its {@link #progress} first: it may be far behind. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state. Members keep it equal by applying the same entries in the same order, so an
@@ -29,6 +30,30 @@ public interface RaftStateMachine {
    * that opens the member, and again if an {@link #install} there failed.
    */
   LogPosition applied() throws IOException;
+
+  /**
+   * The index of the last call of {@link #configured} that the state has stored; -1 if it isn't
+   * known. Called after {@link #applied}. It shows whether the files of the log are outdated.
+   */
+  default long configuredIndex() {
+    return -1;
+  }
+
+  /**
+   * The entry that removes all other members from the state; null if none is needed. A forced
+   * recovery appends it together with its change of Raft's members.
+   */
+  default @Nullable ByteString alone(long memberId) {
+    return null;
+  }
+
+  /**
+   * Checks a received snapshot before it may replace the log and the state. Called by another
+   * thread while entries are being applied.
+   *
+   * @throws OtherStoreException if the snapshot doesn't descend from this state
+   */
+  default void checkSuccessor(Path file) throws IOException {}
 
   /** Applies a proposed entry. It is committed, so its client may be answered. */
   void apply(LogPosition position, ByteString entry) throws IOException;

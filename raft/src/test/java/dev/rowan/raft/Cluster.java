@@ -210,6 +210,13 @@ public final class Cluster implements AutoCloseable {
     return leads ? leader : 0;
   }
 
+  /** Adds an open member as a learner, and promotes it. */
+  public void addVoter(long id) throws Exception {
+    RaftMember asked = member(members.keySet().iterator().next());
+    get(asked.addLearner(id, address(id)));
+    get(asked.promote(id));
+  }
+
   public long aFollower() {
     long leader = awaitLeader();
     return members.keySet().stream().filter(id -> id != leader).findFirst().orElseThrow();

@@ -13,6 +13,9 @@ import java.util.concurrent.CountDownLatch;
 
 /** A state machine that remembers the texts that it was given, durable when it is told to be. */
 public final class Ledger implements RaftStateMachine {
+  /** The most that the file holds of one text. */
+  private static final int TEXT_BYTES_MAX = 65_535;
+
   private final Path file;
 
   /** What is in the file, and what came after it. */
@@ -83,7 +86,7 @@ public final class Ledger implements RaftStateMachine {
       throw new IOException("as told");
     }
     advance(next);
-    texts.add(entry.toStringUtf8());
+    texts.add(entry.substring(0, Math.min(entry.size(), TEXT_BYTES_MAX)).toStringUtf8());
   }
 
   @Override

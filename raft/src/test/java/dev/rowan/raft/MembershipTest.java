@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.ReceivedState;
 import java.net.InetAddress;
@@ -13,7 +15,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -33,7 +37,7 @@ class MembershipTest {
       cluster.write("alone");
       for (long id = 2; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.JOIN);
-        Cluster.get(cluster.member(1).addVoter(id, cluster.address(id)));
+        cluster.addVoter(id);
       }
       cluster.write("three");
       cluster.awaitSame("three");
@@ -56,11 +60,11 @@ class MembershipTest {
   void aMemberThatIsNotThereIsNotAdded() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       assertThatThrownBy(
-              () -> Cluster.get(cluster.member(1).addVoter(2, Cluster.text(Ports.freeAddress()))))
+              () -> Cluster.get(cluster.member(1).addLearner(2, Cluster.text(Ports.freeAddress()))))
           .cause()
           .isInstanceOf(RaftException.ChangeRejected.class)
           .hasMessageContaining("is unreachable");
-      assertThatThrownBy(() -> Cluster.get(cluster.member(1).addVoter(1, "127.0.0.1:1")))
+      assertThatThrownBy(() -> Cluster.get(cluster.member(1).addLearner(1, "127.0.0.1:1")))
           .cause()
           .hasMessage("it is a member already");
       assertThatThrownBy(() -> Cluster.get(cluster.member(1).remove(1)))
@@ -273,6 +277,90 @@ class MembershipTest {
 
       assertThat(cluster.ledger(2).installs()).isPositive();
       assertThat(cluster.ledger(2).peers()).hasSize(2);
+    }
+  }
+
+  @Test
+  void learnerThatCannotCatchUpBlocksNoOtherChange() throws Exception {
+    RaftConfig.Limits shortLog = new RaftConfig.Limits(1 << 16, 100, 1 << 20, 2, 0, 256);
+    CountDownLatch never = new CountDownLatch(1);
+    try (Cluster cluster = new Cluster(folder, shortLog, null).begin(3)) {
+      for (int i = 0; i < 20; i++) {
+        cluster.write("x".repeat(200));
+      }
+      long removed = cluster.aFollower();
+      RaftMember leader = cluster.member(cluster.awaitLeader());
+      cluster.open().forEach(id -> cluster.ledger(id).holdSnapshots(never));
+      cluster.open(4, RaftConfig.Start.JOIN);
+
+      Cluster.get(leader.addLearner(4, cluster.address(4)));
+      Cluster.get(leader.remove(removed));
+
+      assertThat(leader.voters()).hasSize(2);
+      assertThat(cluster.ledger(4).texts()).isEmpty();
+      never.countDown();
+    }
+  }
+
+  @Test
+  void removedMemberIsRefusedOnItsOpenConnectionAndStops() throws Exception {
+    try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
+      long leader = cluster.awaitLeader();
+      long removed = cluster.aFollower();
+      RaftMember caller = cluster.member(removed);
+      Cluster.get(caller.call(leader, ByteString.copyFromUtf8("a"), Cluster.PATIENCE));
+
+      Cluster.get(cluster.member(leader).remove(removed));
+      Cluster.get(cluster.propose(leader, "after"));
+      cluster.directory().setRemoved(Set.of(removed));
+
+      assertThatThrownBy(() ->
+              Cluster.get(caller.call(leader, ByteString.copyFromUtf8("a"), Cluster.PATIENCE)))
+          .hasMessageContaining("the caller was removed");
+      assertThat(Cluster.get(caller.stopped())).isInstanceOf(RaftStop.Removed.class);
+    }
+  }
+
+  /** No list names the caller: the survivor was down when it joined. */
+  @Test
+  void survivorRefusesAnUnknownMemberOfTheOldCluster() throws Exception {
+    try (Cluster cluster = new Cluster(folder);
+        PlayedMember old = new PlayedMember(cluster)) {
+      cluster.close(1);
+      cluster.open(1, RaftConfig.Start.FORCE_NEW);
+      cluster.write("recovered");
+
+      old.restartCalled();
+
+      assertThatThrownBy(() -> old.append(99, -1)).hasMessageContaining("--force-new-cluster");
+      assertThat(cluster.member(1).status().term()).isLessThan(99);
+    }
+  }
+
+  @Test
+  void survivorFollowsAnUnknownMemberOfItsNewCluster() throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder)) {
+      cluster.close(1);
+      cluster.open(1, RaftConfig.Start.FORCE_NEW);
+      for (long id = 2; id <= 3; id++) {
+        cluster.open(id, RaftConfig.Start.JOIN);
+        cluster.addVoter(id);
+      }
+      cluster.write("three");
+      cluster.awaitSame("three");
+      cluster.close(1);
+      cluster.longElections();
+      long leader = cluster.awaitLeader();
+      cluster.open(4, RaftConfig.Start.JOIN);
+      Cluster.get(cluster.member(leader).addLearner(4, cluster.address(4)));
+      Cluster.get(cluster.member(leader).promote(4));
+      cluster.write("four");
+      cluster.awaitSame("four");
+      Cluster.get(cluster.member(cluster.awaitLeader()).transferLeadership(4));
+
+      cluster.open(1, RaftConfig.Start.NEW);
+
+      cluster.awaitSame("four");
     }
   }
 }

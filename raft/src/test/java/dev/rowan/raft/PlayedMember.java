@@ -21,7 +21,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 /** Sends Ratis' messages to member 1 in the name of member 2, which doesn't run. */
 public final class PlayedMember implements AutoCloseable {
   private final PeerThreads threads = PeerThreads.open();
-  private final PeerLinks links;
+  private final RaftConfig.Start start;
+  private PeerLinks links;
   private final Cluster cluster;
 
   /** Names three members and opens the first, which has no majority. */
@@ -35,10 +36,24 @@ public final class PlayedMember implements AutoCloseable {
       cluster.name(id, Ports.freeAddress());
     }
     cluster.open(1, start);
-    links =
+    this.start = start;
+    links = connect();
+  }
+
+  private PeerLinks connect() {
+    PeerLinks made =
         new PeerLinks(
             cluster.config(2, RaftConfig.Start.NEW), 1 << 20, threads, new RaftMeasures());
-    links.address(1, cluster.address(1));
+    made.address(1, cluster.address(1));
+    return made;
+  }
+
+  /** Restarts member 1. */
+  public void restartCalled() throws Exception {
+    links.close();
+    cluster.close(1);
+    cluster.open(1, start);
+    links = connect();
   }
 
   private static RaftRpcRequestProto.Builder envelope() {

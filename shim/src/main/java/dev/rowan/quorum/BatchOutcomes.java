@@ -3,6 +3,7 @@ package dev.rowan.quorum;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.OtherStoreException;
 import java.io.IOException;
 
 /** Remembers the tokens of the newest batches, to determine whether a batch was appended. */
@@ -67,8 +68,8 @@ final class BatchOutcomes {
     boolean other =
         batch.expectedPosition() == head.position() && batch.expectedToken() != head.token();
     if (ahead || other) {
-      throw new IOException(
-          "this member's store differs from the others': entry %d is for position %d (token %x), and"
+      throw new OtherStoreException(
+          "entry %d is for position %d (token %x), and"
                   .formatted(at.index(), batch.expectedPosition(), batch.expectedToken())
               + " here is position %d (token %x)".formatted(head.position(), head.token()));
     }

@@ -106,6 +106,15 @@ public final class Bootstrap {
           "--force-new-cluster: the other members removed member %x, which cannot go on as the last"
               .formatted(raft.memberId()));
     }
+    boolean listed =
+        stored.getMembersCount() == 0
+            ? MemberFolder.read(raft.folder()).first(raft.memberId()) != null
+            : stored.getMembersList().stream().anyMatch(one -> one.getId() == raft.memberId());
+    if (!listed) {
+      throw new StartException(
+          "--force-new-cluster: member %x has not received the cluster's data; continue with another member"
+              .formatted(raft.memberId()));
+    }
     for (dev.rowan.proto.rowanpb.Member member : stored.getMembersList()) {
       for (PeerUrl url : PeerUrl.listed(member.getPeerUrlsList())) {
         Answer answer = member.getId() != raft.memberId() ? asking.ask(url.dialled()) : null;

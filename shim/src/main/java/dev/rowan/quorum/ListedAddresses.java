@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Passes the member list's peer URLs to Raft's connections. Runs on the applier thread. */
+/**
+ * Passes the member list's peer URLs and removed ids to Raft's connections. Runs on the applier
+ * thread.
+ */
 final class ListedAddresses {
   private ListedAddresses() {}
 
@@ -20,6 +23,7 @@ final class ListedAddresses {
   }
 
   private static void list(Membership membership, RaftConfig raft) {
+    raft.directory().setRemoved(membership.view().removed());
     Map<Long, List<PeerAddress>> addresses = new HashMap<>();
     for (Member member : membership.view().members()) {
       addresses.put(

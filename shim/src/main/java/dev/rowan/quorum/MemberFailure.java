@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import dev.rowan.raft.OtherStoreException;
 import java.nio.file.Path;
 
 /**
@@ -23,6 +24,13 @@ public final class MemberFailure extends Exception {
       root = root.getCause();
     }
     Path data = folder.toAbsolutePath().getParent();
+    if (root instanceof OtherStoreException) {
+      return root.getMessage()
+          + ". A restart doesn't help. Keep the data directory %s, and save its store with rowan export."
+              .formatted(data)
+          + " If the others have the right store, replace this member. If not, stop them and"
+          + " continue here with --force-new-cluster";
+    }
     String reason = root.getMessage();
     return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
             .formatted(data, folder.toFile().getUsableSpace(), reason == null ? root : reason)

@@ -15,7 +15,6 @@ import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
-import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
@@ -86,11 +85,7 @@ public final class Quorum {
       firstStart.prepare();
       RaftConfig raft = Bootstrap.raft(config, tls, asking);
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
-        Bootstrap.checkLast(raft, QuorumLog.membersIn(file, raft.clusterId()), asking);
-        Path received = RaftMembers.received(raft.folder()).orElse(null);
-        if (received != null) {
-          Bootstrap.checkLast(raft, QuorumLog.membersIn(received, raft.clusterId()), asking);
-        }
+        Bootstrap.checkLast(raft, LastMembers.read(file, raft), asking);
       }
       Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()));
       boolean joined = false;
@@ -233,8 +228,7 @@ public final class Quorum {
                 config.strictReconfig(),
                 config.learnersMax(),
                 config.timing().election(),
-                requestTimeout,
-                raft.start() == RaftConfig.Start.FORCE_NEW),
+                requestTimeout),
             log.member(),
             membership,
             leaders,

@@ -1,7 +1,6 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Filling;
@@ -13,8 +12,6 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sqlite.MemberFile;
 import dev.rowan.proto.rowanpb.Entry;
-import dev.rowan.proto.rowanpb.Members;
-import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.LogPosition;
@@ -113,15 +110,6 @@ public final class QuorumLog implements RevisionLog {
   /** Applies the log's entries to the file. */
   QuorumMachine machine() {
     return machine;
-  }
-
-  /** Reads the list of members from a file that isn't open. Creates the file if it is missing. */
-  static Members membersIn(Path path, long clusterId) throws LogException {
-    try (MemberFile file = MemberFile.open(path, clusterId)) {
-      return Members.parseFrom(Note.parseFrom(file.note()).getMembers());
-    } catch (InvalidProtocolBufferException e) {
-      throw new LogException.Corrupt(path + " has an unreadable list of members", e);
-    }
   }
 
   /** How often this member replaced its file with another member's since it was opened. */

@@ -11,8 +11,10 @@ import dev.rowan.dialects.sqlite.MemberFile;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Note;
+import dev.rowan.quorum.members.MemberList;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.OtherStoreException;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftStateMachine;
 import java.io.IOException;
@@ -61,6 +63,12 @@ final class QuorumMachine implements RaftStateMachine {
   /** The position in the newest note of the file. Used by the applier. */
   private LogPosition stored = LogPosition.NONE;
 
+  /** See {@link #configuredIndex}. Used by the applier. */
+  private long configured = -1;
+
+  /** See {@code Note.birth}. Written by the applier. */
+  private volatile long birth;
+
   private final BatchParts parts = new BatchParts();
 
   /** Guarded by the lock. */
@@ -87,13 +95,41 @@ final class QuorumMachine implements RaftStateMachine {
       SeededMember.adopt(file);
       file.sync();
       Note note = Note.parseFrom(file.note());
-      membership.load(note.getMembers());
+      load(note);
       stored = note.hasApplied() ? position(note) : LogPosition.NONE;
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
     }
     advanceTo(stored);
     return stored;
+  }
+
+  private void load(Note note) throws InvalidProtocolBufferException {
+    membership.load(note.getMembers());
+    configured = note.hasConfigured() ? note.getConfigured() : -1;
+    birth = note.getBirth();
+  }
+
+  @Override
+  public long configuredIndex() {
+    return configured;
+  }
+
+  @Override
+  public ByteString alone(long memberId) {
+    return Membership.alone(memberId);
+  }
+
+  @Override
+  public void checkSuccessor(Path copy) throws IOException {
+    try {
+      long other = Note.parseFrom(MemberFile.noteOf(copy)).getBirth();
+      if (birth != 0 && other != 0 && other != birth) {
+        throw new OtherStoreException("they have begun another store with the same flags");
+      }
+    } catch (LogException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   static LogPosition position(Note note) {
@@ -144,6 +180,9 @@ final class QuorumMachine implements RaftStateMachine {
   private void change(LogPosition position, MemberChange change) throws IOException {
     parts.clear();
     try {
+      if (change.hasBegin() && !membership.view().begun()) {
+        birth = change.getToken();
+      }
       membership.apply(change);
       file.note(note(position));
       stored = position;
@@ -168,6 +207,7 @@ final class QuorumMachine implements RaftStateMachine {
 
   @Override
   public void configured(LogPosition position, List<Peer> peers) {
+    configured = position.index();
     advanceTo(position);
   }
 
@@ -187,8 +227,12 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   private ByteString note(LogPosition position) {
-    return Note.newBuilder()
-        .setApplied(Note.Applied.newBuilder().setTerm(position.term()).setIndex(position.index()))
+    Note.Builder note = Note.newBuilder().setBirth(birth);
+    if (configured >= 0) {
+      note.setConfigured(configured);
+    }
+    return note.setApplied(
+            Note.Applied.newBuilder().setTerm(position.term()).setIndex(position.index()))
         .setMembers(membership.toBytes())
         .build()
         .toByteString();
@@ -238,7 +282,7 @@ final class QuorumMachine implements RaftStateMachine {
       if (!found.equals(position)) {
         throw new IOException("the state is at " + found + ", not at " + position);
       }
-      membership.load(note.getMembers());
+      load(note);
       stored = found;
       parts.clear();
       installed(file.head());
@@ -296,6 +340,11 @@ final class QuorumMachine implements RaftStateMachine {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** The members as this member has applied them. */
+  MemberList members() {
+    return membership.view();
   }
 
   /** The newest head of this member's file. */

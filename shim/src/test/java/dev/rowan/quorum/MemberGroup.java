@@ -166,8 +166,7 @@ public final class MemberGroup implements AutoCloseable {
             strict,
             1,
             timing.election(),
-            REQUEST_TIMEOUT,
-            start == RaftConfig.Start.FORCE_NEW);
+            REQUEST_TIMEOUT);
     QuorumMembers members =
         new QuorumMembers(options, raft, membership, leaders, this::call, timer);
     members.start((period, task) -> {

@@ -69,4 +69,9 @@ final class MemberMachine implements RaftStateMachine {
       membership.load(ByteString.readFrom(in));
     }
   }
+
+  @Override
+  public ByteString alone(long memberId) {
+    return Membership.alone(memberId);
+  }
 }

@@ -89,7 +89,7 @@ public final class Folders {
     Exec.output("cp", "-RPp", from.toString(), to.toString());
   }
 
-  static void delete(Path folder) {
+  public static void delete(Path folder) {
     if (Files.exists(folder)) {
       Exec.output("rm", "-rf", folder.toString());
     }

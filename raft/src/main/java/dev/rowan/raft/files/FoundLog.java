@@ -9,5 +9,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param applied the state machine's position
  * @param members the entry with the members at that position; null if the log never had one there
+ * @param entryBytesMax size of the log's largest entry
  */
-public record FoundLog(LogPosition applied, @Nullable LogEntryProto members) {}
+public record FoundLog(LogPosition applied, @Nullable LogEntryProto members, int entryBytesMax) {}

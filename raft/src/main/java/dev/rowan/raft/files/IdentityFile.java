@@ -26,6 +26,7 @@ public final class IdentityFile {
   private static final String MEMBER = "member";
   private static final String BEGUN = "begun";
   private static final String FIRST = "first";
+  private static final String RECOVERY = "recovery";
   private static final int HEX = 16;
 
   /** Bytes at the start of the file that contain {@link #BEGUN}. */
@@ -68,13 +69,19 @@ public final class IdentityFile {
   /** Assigns a folder to a member, durably. Creates the folder if it is missing. */
   public static void write(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
-    Properties properties = new Properties();
+    Path file = folder.resolve(NAME);
+    Properties properties = Files.exists(file) ? properties(file) : new Properties();
+    properties.remove(FIRST);
     properties.setProperty(CLUSTER, hex(identity.clusterId()));
     properties.setProperty(MEMBER, hex(identity.memberId()));
     properties.setProperty(BEGUN, Boolean.toString(beginning.begun()));
     if (!beginning.first().isEmpty()) {
       properties.setProperty(FIRST, beginning.first());
     }
+    store(folder, properties);
+  }
+
+  private static void store(Path folder, Properties properties) throws IOException {
     StringWriter text = new StringWriter();
     properties.store(text, null);
     Files.createDirectories(folder);
@@ -154,6 +161,16 @@ public final class IdentityFile {
         config.folder(),
         new MemberIdentity(config.clusterId(), config.memberId()),
         new Beginning(begun, beginning(config.folder()).first()));
+  }
+
+  long recovery() throws IOException {
+    return Long.parseLong(properties(file).getProperty(RECOVERY, "0"));
+  }
+
+  void setRecovery(long term) throws IOException {
+    Properties properties = properties(file);
+    properties.setProperty(RECOVERY, Long.toString(term));
+    store(config.folder(), properties);
   }
 
   private static String hex(long id) {

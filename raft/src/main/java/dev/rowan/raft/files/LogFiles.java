@@ -41,26 +41,39 @@ public record LogFiles(Path folder) {
     }
   }
 
-  /** Checks that no file is missing. */
-  void checkNames(LogPosition applied) throws RaftException, IOException {
-    long next = Math.max(0, applied.index() + 1);
-    boolean first = true;
-    for (SegmentFile file : list()) {
-      if (first ? file.first() > next : file.first() != next) {
+  /**
+   * Checks that no file with entries after the state is missing.
+   *
+   * @return the files before a gap that the state has passed. Ratis leaves them if it fails to
+   *     delete one
+   */
+  List<SegmentFile> checkNames(LogPosition applied) throws RaftException, IOException {
+    List<SegmentFile> files = list();
+    long needed = Math.max(0, applied.index() + 1);
+    int needless = 0;
+    for (int i = 0; i < files.size(); i++) {
+      SegmentFile file = files.get(i);
+      long next = i == 0 ? needed : files.get(i - 1).last() + 1;
+      boolean gap = i > 0 && !files.get(i - 1).open() && file.first() > next;
+      if (gap && file.first() <= needed) {
+        needless = i;
+      } else if (i == 0 ? file.first() > next : file.first() != next) {
         throw new RaftException.DamagedLog(
             file.path(),
             "entries from %d on are missing before it, and the state is at %d"
                 .formatted(next, applied.index()));
       }
-      first = false;
-      next = file.last() + 1;
     }
+    return files.subList(0, needless);
   }
 
   /** Reads all files, and cuts off a torn end. Changes nothing if a file is damaged. */
   List<Segment> read(LogPosition applied) throws RaftException, IOException {
+    List<SegmentFile> needless = checkNames(applied);
+    List<SegmentFile> all = list();
     List<Segment> segments = new ArrayList<>();
-    for (SegmentFile file : list()) {
+    for (SegmentFile found : all.subList(needless.size(), all.size())) {
+      SegmentFile file = found.equals(all.getLast()) ? endTruncation(found, applied) : found;
       if (!file.open() || repair(file, applied)) {
         Segment segment = Segment.read(file);
         if (segment == null) {
@@ -69,7 +82,19 @@ public record LogFiles(Path folder) {
         segments.add(segment);
       }
     }
+    delete(needless);
     return segments;
+  }
+
+  /** Renames the newest file if Ratis had truncated it, and ended before its own rename. */
+  private SegmentFile endTruncation(SegmentFile file, LogPosition applied) throws IOException {
+    SegmentFile.Content content = file.open() ? null : file.read();
+    if (content == null || !file.isTruncated(content, applied)) {
+      return file;
+    }
+    SegmentFile renamed = file.renamed(file.first() + content.entries() - 1);
+    sync();
+    return renamed;
   }
 
   /** Makes the newest file whole and durable. Deletes it and returns false if it has no entry. */
@@ -157,14 +182,15 @@ public record LogFiles(Path folder) {
     }
   }
 
-  /** Appends an entry in a new file, durably. */
-  void append(LogEntryProto entry) throws IOException {
+  /** Appends entries in a new file, durably. */
+  void append(List<LogEntryProto> entries) throws IOException {
+    long first = entries.getFirst().getIndex();
     for (SegmentFile file : list()) {
       if (file.open()) {
-        SegmentFile _ = file.renamed(entry.getIndex() - 1);
+        SegmentFile _ = file.renamed(first - 1);
       }
     }
-    SegmentFile.open(folder, entry.getIndex()).write(List.of(entry));
+    SegmentFile.open(folder, first).write(entries);
     sync();
   }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Ratis' file with the newest committed members, whose entry the log may no longer have. */
 final class MembersFile {
-  private static final String NAME = "raft-meta.conf";
+  static final String NAME = "raft-meta.conf";
 
   private MembersFile() {}
 

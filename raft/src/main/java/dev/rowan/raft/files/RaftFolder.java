@@ -1,5 +1,6 @@
 package dev.rowan.raft.files;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.Peer;
@@ -13,6 +14,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,12 +94,33 @@ public final class RaftFolder {
     }
     long term = VoteFile.read(current).term();
     LogEntryProto before = MembersFile.read(current);
-    files.checkNames(applied);
-    long last = align(files.read(applied), before, applied);
-    if (config.start() == RaftConfig.Start.FORCE_NEW) {
-      forceSoleMember(term + 1, last + 1);
+    List<Segment> segments = files.read(applied);
+    keepMembers(segments, before, applied);
+    LogPosition last = segments.isEmpty() ? LogPosition.NONE : segments.getLast().last();
+    boolean forced = config.start() == RaftConfig.Start.FORCE_NEW;
+    if (!forced) {
+      new OutdatedFiles(current, config.memberId(), applied, machine.configuredIndex())
+          .check(term, last, MembersFile.read(current));
     }
-    return new FoundLog(applied, MembersFile.read(current));
+    long next = align(segments, applied) + 1;
+    long newest = Math.max(last.term(), applied.term());
+    if (forced) {
+      forceSoleMember(new LogPosition(Math.max(term, newest) + 1, next), machine);
+    } else if (term < newest) {
+      new VoteFile(newest, config.memberId()).write(current);
+    }
+    int entryBytesMax = segments.stream().mapToInt(Segment::entryBytesMax).max().orElse(0);
+    return new FoundLog(applied, MembersFile.read(current), entryBytesMax);
+  }
+
+  /** The term of the last forced recovery that this member descends from; 0 for none. */
+  public long recovery() throws IOException {
+    return identity.recovery();
+  }
+
+  /** Stores {@link #recovery}, durably. */
+  public void setRecovery(long term) throws IOException {
+    identity.setRecovery(term);
   }
 
   private boolean checkIdentity() throws RaftException, IOException {
@@ -163,7 +188,7 @@ public final class RaftFolder {
       throws RaftException, IOException {
     LogPosition applied = machine.applied();
     try {
-      files.checkNames(applied);
+      var _ = files.checkNames(applied);
     } catch (RaftException.DamagedLog gap) {
       RaftException.DamagedLog damaged =
           new RaftException.DamagedLog(
@@ -187,13 +212,9 @@ public final class RaftFolder {
     }
   }
 
-  /**
-   * Saves the members at the state's position, because Ratis deletes old entries without reading
-   * them. Deletes a log that ends before the state or contradicts it.
-   *
-   * @return the last entry of the log, or of the state if that is later
-   */
-  private long align(List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied)
+  /** Saves the members at the state's position, because Ratis deletes old entries unread. */
+  private void keepMembers(
+      List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied)
       throws IOException {
     List<LogEntryProto> members =
         members(segments, before, applied).stream()
@@ -202,6 +223,14 @@ public final class RaftFolder {
     if (!members.isEmpty()) {
       MembersFile.keep(current, members.getLast());
     }
+  }
+
+  /**
+   * Deletes a log that ends before the state or contradicts it.
+   *
+   * @return the last entry of the log, or of the state if that is later
+   */
+  private long align(List<Segment> segments, LogPosition applied) throws IOException {
     long last = segments.isEmpty() ? -1 : segments.getLast().last().index();
     if (last >= applied.index() && !isReplaced(segments, applied)) {
       return last;
@@ -244,8 +273,9 @@ public final class RaftFolder {
     return false;
   }
 
-  /** Appends an entry that makes this member the only one, in a new term. */
-  private void forceSoleMember(long term, long index) throws RaftException, IOException {
+  /** Appends the entries that make this member the only one, in a new term. */
+  private void forceSoleMember(LogPosition next, RaftStateMachine machine)
+      throws RaftException, IOException {
     Peer self =
         config.peers().stream()
             .filter(peer -> peer.id() == config.memberId())
@@ -253,7 +283,22 @@ public final class RaftFolder {
             .orElseThrow(() ->
                 new RaftException.WrongFolder(
                     config.folder() + ": the peers must name this member's address"));
-    new VoteFile(term, config.memberId()).write(current);
-    files.append(Peers.entry(new LogPosition(term, index), List.of(self)));
+    LogEntryProto members = Peers.entry(next, List.of(self));
+    ByteString alone = machine.alone(config.memberId());
+    new VoteFile(next.term(), config.memberId()).write(current);
+    files.append(alone == null ? List.of(members) : List.of(members, proposal(next, alone)));
+    identity.setRecovery(next.term());
+  }
+
+  private static LogEntryProto proposal(LogPosition after, ByteString entry) {
+    byte[] data = new EntryHeader(0, 0, after.term()).before(entry);
+    return LogEntryProto.newBuilder()
+        .setTerm(after.term())
+        .setIndex(after.index() + 1)
+        .setStateMachineLogEntry(
+            StateMachineLogEntryProto.newBuilder()
+                .setClientId(ClientId.randomId().toByteString())
+                .setLogData(UnsafeByteOperations.unsafeWrap(data)))
+        .build();
   }
 }

@@ -4,6 +4,7 @@ import dev.rowan.raft.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -18,16 +19,23 @@ import org.jspecify.annotations.Nullable;
  * @param end the last entry when it was read
  * @param terms the terms of its entries, by the first entry of each
  * @param members the entries with members
+ * @param entryBytesMax size of the largest entry
  */
 record Segment(
-    SegmentFile file, long end, NavigableMap<Long, Long> terms, List<LogEntryProto> members) {
+    SegmentFile file,
+    long end,
+    NavigableMap<Long, Long> terms,
+    List<LogEntryProto> members,
+    int entryBytesMax) {
 
   /** Reads a file. Returns null if it is damaged. */
   static @Nullable Segment read(SegmentFile file) throws IOException {
     NavigableMap<Long, Long> terms = new TreeMap<>();
     List<LogEntryProto> members = new ArrayList<>();
+    IntSummaryStatistics sizes = new IntSummaryStatistics();
     SegmentFile.Content content =
         file.read((bytes, end) -> {
+          sizes.accept(bytes.remaining());
           Head head = Head.read(bytes.duplicate());
           if (terms.isEmpty() || terms.lastEntry().getValue() != head.term) {
             terms.put(head.index, head.term);
@@ -39,7 +47,7 @@ record Segment(
     boolean whole = file.open() || content.entries() == file.last() - file.first() + 1;
     return content.damage() != null || !whole
         ? null
-        : new Segment(file, file.first() + content.entries() - 1, terms, members);
+        : new Segment(file, file.first() + content.entries() - 1, terms, members, sizes.getMax());
   }
 
   /** An entry without its payload. */

@@ -1,5 +1,6 @@
 package dev.rowan.raft.files;
 
+import dev.rowan.raft.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -80,6 +81,12 @@ record SegmentFile(Path path, long first, long last) {
 
   boolean open() {
     return last < 0;
+  }
+
+  /** Whether a finished file ends cleanly before its name does, and has all applied entries. */
+  boolean isTruncated(Content content, LogPosition applied) {
+    long end = first + content.entries() - 1;
+    return content.damage() == null && end >= Math.max(first, applied.index()) && end < last;
   }
 
   Content read() throws IOException {

@@ -328,6 +328,7 @@ public final class SnapshotFiles implements AutoCloseable {
     if (!MessageDigest.isEqual(digest.digest(), piece(link, opened.number, size).array())) {
       throw new IOException("the snapshot's checksum is wrong");
     }
+    machine.checkSuccessor(file);
     measures.observer().received(System.nanoTime() - begun, synced);
     LogEntryProto members = opened.members;
     if (members != null) {

@@ -6,6 +6,7 @@ import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
@@ -45,14 +46,15 @@ public final class StoppedLog {
       throw new RaftException.DamagedLog(current, "the log is missing");
     }
     StoppedLog log = new StoppedLog(applied, visitor);
-    for (SegmentFile file : new LogFiles(current).list()) {
+    List<SegmentFile> files = new LogFiles(current).list();
+    for (SegmentFile file : files) {
       if (!log.replaced && (file.open() || file.last() >= applied.index())) {
-        log.read(file);
+        log.read(file, file.equals(files.getLast()));
       }
     }
   }
 
-  private void read(SegmentFile file) throws RaftException, IOException {
+  private void read(SegmentFile file, boolean newest) throws RaftException, IOException {
     if (file.first() > next) {
       throw new RaftException.DamagedLog(
           file.path(), "entries from %d on are missing before it".formatted(next));
@@ -60,7 +62,9 @@ public final class StoppedLog {
     SegmentFile.Content content = file.read((bytes, end) -> entry(LogEntryProto.parseFrom(bytes)));
     if (file.open() && content.damage() == SegmentFile.Damage.TORN) {
       long _ = LogFiles.checkTorn(file, content, applied);
-    } else if (content.damage() != null || file.first() + content.entries() <= file.last()) {
+    } else if (content.damage() != null
+        || (file.first() + content.entries() <= file.last()
+            && !(newest && file.isTruncated(content, applied)))) {
       throw new RaftException.DamagedLog(file.path(), "it is damaged at byte " + content.bytes());
     }
   }

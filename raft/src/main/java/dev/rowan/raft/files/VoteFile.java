@@ -17,7 +17,7 @@ import org.apache.ratis.protocol.RaftPeerId;
  * @param votedFor 0 for no vote
  */
 record VoteFile(long term, long votedFor) {
-  private static final String NAME = "raft-meta";
+  static final String NAME = "raft-meta";
   private static final String TERM = "term";
   private static final String VOTED_FOR = "votedFor";
 

@@ -86,7 +86,7 @@ final class MemberCalls implements AutoCloseable {
   private static RaftException failure(PeerError error) {
     String why = String.valueOf(error.getMessage());
     return switch (error.code()) {
-      case NOT_SENT, NOT_LEADER, REFUSED -> new RaftException.NotSent(why);
+      case NOT_SENT, NOT_LEADER, REFUSED, REMOVED -> new RaftException.NotSent(why);
       case UNREACHABLE, FAILED -> new RaftException.UnknownOutcome(why);
     };
   }

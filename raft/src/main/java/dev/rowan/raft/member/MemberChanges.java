@@ -44,7 +44,6 @@ final class MemberChanges {
 
   /** The kind of a change. */
   enum Kind {
-    ADD_VOTER(1),
     ADD_LEARNER(2),
     PROMOTE(3),
     REMOVE(4),
@@ -126,7 +125,7 @@ final class MemberChanges {
       Change change, CompletableFuture<Void> made, long deadlineNanos, PeerError error) {
     String why = String.valueOf(error.getMessage());
     switch (error.code()) {
-      case REFUSED -> made.completeExceptionally(new RaftException.ChangeRejected(why));
+      case REFUSED, REMOVED -> made.completeExceptionally(new RaftException.ChangeRejected(why));
       case UNREACHABLE, NOT_SENT, FAILED ->
           made.completeExceptionally(new RaftException.UnknownOutcome(why));
       case NOT_LEADER -> {
@@ -159,7 +158,7 @@ final class MemberChanges {
     } catch (PeerError e) {
       return CompletableFuture.failedFuture(e);
     }
-    boolean isNew = change.kind() == Kind.ADD_VOTER || change.kind() == Kind.ADD_LEARNER;
+    boolean isNew = change.kind() == Kind.ADD_LEARNER;
     CompletableFuture<Boolean> reachable =
         isNew ? checkReachable(change) : CompletableFuture.completedFuture(true);
     return reachable
@@ -202,13 +201,12 @@ final class MemberChanges {
     Optional<Peer> known = now.stream().filter(peer -> peer.id() == change.peerId()).findFirst();
     List<Peer> next = new ArrayList<>(now);
     known.ifPresent(next::remove);
-    boolean adds = change.kind() == Kind.ADD_VOTER || change.kind() == Kind.ADD_LEARNER;
+    boolean adds = change.kind() == Kind.ADD_LEARNER;
     if (adds == known.isPresent()) {
       throw rejected(adds ? "it is a member already" : "it is no member");
     }
     Peer changed =
         switch (change.kind()) {
-          case ADD_VOTER -> new Peer(change.peerId(), change.address(), Peer.Role.VOTER);
           case ADD_LEARNER -> new Peer(change.peerId(), change.address(), Peer.Role.LEARNER);
           case PROMOTE -> promoted(known.orElseThrow());
           case MOVE -> new Peer(change.peerId(), change.address(), known.orElseThrow().role());

@@ -2,8 +2,8 @@ package dev.rowan.raft.member;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.raft.PeerCalls;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.SnapshotFiles;
-import dev.rowan.raft.ratis.EntryHeader;
 import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
@@ -36,6 +36,7 @@ final class MemberService implements PeerService {
   private final SnapshotFiles snapshots;
   private final EarlyElection earlyElection;
   private final PeerCalls application;
+  private final Admission admission;
   private long leaderContactNanos = System.nanoTime();
 
   MemberService(
@@ -46,7 +47,9 @@ final class MemberService implements PeerService {
       ReadIndex reads,
       MemberChanges changes,
       EarlyElection earlyElection,
-      PeerCalls application) {
+      PeerCalls application)
+      throws IOException {
+    admission = new Admission(around, leadership, ratis);
     clusterId = around.config().clusterId();
     ratisThread = around.threads().ratis();
     snapshots = around.snapshots();
@@ -62,6 +65,10 @@ final class MemberService implements PeerService {
   @Override
   public @Nullable CompletableFuture<Payload> call(
       byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
+    // Older versions learn of their removal only by asking.
+    if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
+      admission.check(from);
+    }
     return switch (kind) {
       case Frame.VOTE, Frame.ELECT -> ratis.answer(kind, from, body);
       case Frame.APPEND, Frame.SNAPSHOT_NOTICE -> {

@@ -1,7 +1,7 @@
 package dev.rowan.raft.member;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.raft.ratis.EntryHeader;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.ratis.Intake;
 import java.util.HashMap;
 import java.util.Map;

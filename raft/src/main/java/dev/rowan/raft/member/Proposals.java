@@ -5,7 +5,7 @@ import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.raft.ratis.EntryHeader;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.ratis.Intake;
 import dev.rowan.raft.ratis.Leadership;
 import java.util.ArrayDeque;

@@ -14,21 +14,26 @@ import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.RaftStatus;
 import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.FoundLog;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.files.SnapshotFolder;
-import dev.rowan.raft.ratis.EntryHeader;
 import dev.rowan.raft.ratis.Intake;
 import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.transport.Frame;
+import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerServer;
 import dev.rowan.raft.transport.PeerThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +59,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private final Proposals proposals;
   private final LeaderTransfer transfer;
   private final RemovalCheck removal;
+  private final LeaderlessWarning leaderless;
   private final MemberService service;
   private final Leadership leadership;
   private final ReadIndex reads;
@@ -120,6 +126,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     transfer = new LeaderTransfer(config.timing(), leadership, ratis, threads.raft());
     earlyElection = new EarlyElection(config, leadership, ratis, links, threads, measures);
     removal = new RemovalCheck(config, leadership, ratis, links, this::removed);
+    leaderless = new LeaderlessWarning(config.timing().election(), leadership, ratis.votes());
     ProposalStreams streams = new ProposalStreams(intake);
     service =
         new MemberService(
@@ -155,6 +162,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
         snapshots.expire();
         removal.check(service.leaderContactNanos());
         earlyElection.check();
+        leaderless.check(service.leaderContactNanos());
       } else if (removal.leftLog()) {
         removed();
       } else {
@@ -226,11 +234,6 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   @Override
-  public CompletableFuture<Void> addVoter(long peerId, String address) {
-    return change(MemberChanges.Kind.ADD_VOTER, peerId, address);
-  }
-
-  @Override
   public CompletableFuture<Void> addLearner(long peerId, String address) {
     return change(MemberChanges.Kind.ADD_LEARNER, peerId, address);
   }
@@ -275,6 +278,30 @@ final class RaftNode implements RaftMember, Ratis.Events {
   @Override
   public List<Peer> peers() {
     return leadership.members().peers();
+  }
+
+  @Override
+  public Set<Long> withNewestMembers() {
+    Members members = leadership.members();
+    if (members.changing() || members.index() > leadership.commitIndex()) {
+      return Set.of();
+    }
+    Set<Long> ids = new HashSet<>(Set.of(config.memberId()));
+    progress().stream()
+        .filter(other -> other.matchIndex() >= members.index())
+        .forEach(other -> ids.add(other.peerId()));
+    return ids;
+  }
+
+  @Override
+  public CompletableFuture<Boolean> allAnswer(Set<Long> peerIds) {
+    Duration atMost = config.timing().election();
+    return CompletableFuture.allOf(
+            peerIds.stream()
+                .filter(id -> id != config.memberId())
+                .map(id -> links.call(id, Frame.PING, Payload.EMPTY, atMost, body -> true))
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((all, thrown) -> thrown == null);
   }
 
   @Override

@@ -45,6 +45,10 @@ final class RemovalCheck {
    *     System#nanoTime}
    */
   void check(long leaderContactNanos) {
+    if (links.refusedAsRemoved()) {
+      removed.run();
+      return;
+    }
     wasMember = wasMember || isCommittedMember();
     long now = System.nanoTime();
     if (leadership.leads()

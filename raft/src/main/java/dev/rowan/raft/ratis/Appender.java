@@ -3,7 +3,6 @@ package dev.rowan.raft.ratis;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.files.Peers;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -14,7 +13,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -22,7 +20,6 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftConfiguration;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
@@ -30,6 +27,8 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends the leader's entries to one other member.
@@ -45,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * leader that steps down holds that lock while it waits for its appenders.
  */
 final class Appender extends LogAppenderBase {
+  private static final Logger WARNINGS = LoggerFactory.getLogger(Appender.class);
+
   /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
   private static final long BEHIND_MAX = 64;
 
@@ -52,7 +53,7 @@ final class Appender extends LogAppenderBase {
   private final PeerRpc rpc;
   private final long peerId;
   private final long heartbeatNanos;
-  private final long bytesMax;
+
   private final Semaphore wake = new Semaphore(0);
 
   /** Handlers of replies that have arrived. */
@@ -74,6 +75,7 @@ final class Appender extends LogAppenderBase {
   private long heartbeatDueNanos = System.nanoTime();
   private long silentUntilNanos = System.nanoTime();
   private long commitSent = RaftLog.INVALID_LOG_INDEX;
+  private long warnedIndex = RaftLog.INVALID_LOG_INDEX;
 
   Appender(
       Leadership leadership,
@@ -86,10 +88,6 @@ final class Appender extends LogAppenderBase {
     this.rpc = rpc;
     peerId = Peers.id(follower.getId());
     heartbeatNanos = heartbeat.toNanos();
-    RaftProperties properties = leadership.division().getRaftServer().getProperties();
-    bytesMax = RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize();
-    // Otherwise Ratis adds no member that got the whole log without a snapshot.
-    follower.setAttemptedToInstallSnapshot();
   }
 
   PeerProgress progress() {
@@ -158,7 +156,6 @@ final class Appender extends LogAppenderBase {
     try {
       handleReplies();
       send();
-      endStaging();
       return waitNanos();
     } finally {
       lock.unlock();
@@ -191,25 +188,9 @@ final class Appender extends LogAppenderBase {
     return Math.max(due, silentUntilNanos - now);
   }
 
-  /**
-   * Ratis checks a new member's progress only while the leader is idle, or when the member answers.
-   * Ratis also treats an added learner as new until the term ends. So a later change that fails
-   * would stop this appender.
-   */
-  private void endStaging() {
-    if (!getLeaderState().isFollowerBootstrapping(getFollower())) {
-      return;
-    }
-    if (leadership.members().member(peerId)) {
-      try {
-        Method caughtUp = getFollower().getClass().getDeclaredMethod("catchUp");
-        caughtUp.setAccessible(true);
-        caughtUp.invoke(getFollower());
-      } catch (ReflectiveOperationException e) {
-        throw new LinkageError("this version of Ratis has other internals", e);
-      }
-    }
-    getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+  /** Whether the member waits to be added. */
+  boolean isStaged() {
+    return isRunning() && getLeaderState().isFollowerBootstrapping(getFollower());
   }
 
   private void sendEntries() throws IOException {
@@ -219,13 +200,20 @@ final class Appender extends LogAppenderBase {
     }
     TermIndex previous = getPrevious(first);
     boolean follows = previous != null || first == getFollower().getMatchIndex() + 1 || first == 0;
+    long bytesMax = rpc.appendBytesMax(peerId);
     List<LogEntryProto> entries =
         follows ? LogEntries.read(getRaftLog(), first, bytesMax) : List.of();
-    entriesUnderWay = true;
     if (entries.isEmpty()) {
-      offerSnapshot();
+      // A member whose log ends right before this one's can be compared only with the state.
+      long start = getRaftLog().getStartIndex();
+      offerSnapshot(getPrevious(start) == null ? start + 1 : start);
       return;
     }
+    if (entries.getFirst().getSerializedSize() > bytesMax) {
+      skipLarge(first);
+      return;
+    }
+    entriesUnderWay = true;
     long last = first + entries.size() - 1;
     onReply(
         append(entries, previous, last),
@@ -233,6 +221,23 @@ final class Appender extends LogAppenderBase {
           entriesUnderWay = false;
           answered(reply, first, last);
         });
+  }
+
+  /** Sends a snapshot in place of an entry that is too large for the member. */
+  private void skipLarge(long index) {
+    if (index != warnedIndex) {
+      warnedIndex = index;
+      WARNINGS
+          .atWarn()
+          .addKeyValue("member", getFollower().getId())
+          .addKeyValue("entry", index)
+          .log(
+              "an entry is too large for a member, which gets a copy of the store once the entry"
+                  + " is committed. Give all members the same --max-request-bytes");
+    }
+    if (getServer().getInfo().getLastAppliedIndex() >= index) {
+      offerSnapshot(index + 1);
+    }
   }
 
   private void sendHeartbeat() {
@@ -320,14 +325,17 @@ final class Appender extends LogAppenderBase {
     FollowerInfo follower = getFollower();
     if (first == follower.getMatchIndex() + 1 && wanted < first) {
       // The member has lost its disk.
-      follower.setSnapshotIndex(wanted - 1);
+      follower.setSnapshotIndex(RaftLog.INVALID_LOG_INDEX);
     }
     follower.setNextIndex(getNextIndexForInconsistency(first, wanted));
     commitSent = RaftLog.INVALID_LOG_INDEX;
   }
 
-  private void offerSnapshot() {
-    long start = getRaftLog().getStartIndex();
+  /**
+   * @param start the first entry that the member can get without a snapshot
+   */
+  private void offerSnapshot(long start) {
+    entriesUnderWay = true;
     RaftConfiguration members = getServer().getRaftConf();
     AppendEntriesRequestProto envelope = request(List.of(), null);
     InstallSnapshotRequestProto.Builder offer =
@@ -352,7 +360,9 @@ final class Appender extends LogAppenderBase {
     }
     recordContact();
     switch (reply.getResult()) {
-      case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
+      // The member's own entries count once an append has compared them.
+      case ALREADY_INSTALLED -> getFollower().setNextIndex(reply.getSnapshotIndex() + 1);
+      case SNAPSHOT_INSTALLED -> {
         getFollower().setSnapshotIndex(reply.getSnapshotIndex());
         getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         if (reply.getSnapshotIndex() + 1 < start) {

@@ -2,6 +2,7 @@ package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.files.ReceivedState;

@@ -1,6 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.raft.files.EntryHeader;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.ClientId;

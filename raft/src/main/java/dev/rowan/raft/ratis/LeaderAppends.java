@@ -1,10 +1,11 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.OtherStoreException;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -34,12 +35,14 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  */
 final class LeaderAppends {
   private final Leadership leadership;
+  private final Supplier<LogPosition> applied;
   private final Consumer<Throwable> failed;
 
   /** Completed once the disk has all entries that arrived so far, or rejected them. */
   private CompletableFuture<?> written = CompletableFuture.completedFuture(null);
 
-  LeaderAppends(Leadership leadership, Consumer<Throwable> failed) {
+  LeaderAppends(Leadership leadership, Supplier<LogPosition> applied, Consumer<Throwable> failed) {
+    this.applied = applied;
     this.leadership = leadership;
     this.failed = failed;
   }
@@ -52,6 +55,7 @@ final class LeaderAppends {
   CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
     checkOrigin(request);
+    checkApplied(request);
     return request.getEntriesCount() == 0 ? heartbeat(request) : entries(withPrevious(request));
   }
 
@@ -63,10 +67,6 @@ final class LeaderAppends {
   private CompletableFuture<AppendEntriesReplyProto> entries(AppendEntriesRequestProto request)
       throws IOException {
     long last = request.getEntries(request.getEntriesCount() - 1).getIndex();
-    if (leadership.division().getInfo().isListener()
-        && request.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry)) {
-      stopTimer();
-    }
     CompletableFuture<?> earlier = written;
     CompletableFuture<AppendEntriesReplyProto> reply = toRatis(request);
     written = CompletableFuture.allOf(earlier, reply).exceptionally(failure -> null);
@@ -148,21 +148,35 @@ final class LeaderAppends {
   }
 
   /**
-   * Ends a learner's election timer, which it doesn't need. At the promotion Ratis would wait for
-   * the timer's thread while it holds the lock that this thread takes once a timeout. Ratis starts
-   * another timer for the voter.
+   * Detects a leader whose log lacks this member's applied entries. Ratis compares no entry that it
+   * knows to be committed, and would follow that leader.
    */
-  private void stopTimer() {
-    try {
-      var _ = invoke(invoke(leadership.division(), "getRole"), "shutdownFollowerState");
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of Ratis has other internals", e);
+  private void checkApplied(AppendEntriesRequestProto request) throws OtherStoreException {
+    LogPosition own = applied.get();
+    if (request.getLeaderTerm() < leadership.term()) {
+      return;
+    }
+    boolean differs =
+        request.hasPreviousLog()
+            && contradicts(
+                own, request.getPreviousLog().getTerm(), request.getPreviousLog().getIndex());
+    for (LogEntryProto entry : request.getEntriesList()) {
+      differs |= contradicts(own, entry.getTerm(), entry.getIndex());
+    }
+    if (differs) {
+      OtherStoreException other =
+          new OtherStoreException(
+              "the leader's log lacks entry %d of term %d, which this member has applied"
+                  .formatted(own.index(), own.term()));
+      failed.accept(other);
+      throw other;
     }
   }
 
-  private static Object invoke(Object target, String name) throws ReflectiveOperationException {
-    Method method = target.getClass().getDeclaredMethod(name);
-    method.setAccessible(true);
-    return method.invoke(target);
+  /** Terms never decrease along a log. */
+  private static boolean contradicts(LogPosition own, long term, long index) {
+    return index == own.index()
+        ? term != own.term()
+        : index < own.index() ? term > own.term() : term < own.term();
   }
 }

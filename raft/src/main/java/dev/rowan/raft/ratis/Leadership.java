@@ -1,6 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.Peer;
 import dev.rowan.raft.files.Peers;
 import java.util.Objects;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -108,6 +109,12 @@ public final class Leadership {
   /** Whether this member doesn't vote. */
   public boolean learner() {
     return !members().voter(memberId);
+  }
+
+  /** Whether this member is a voter, and isn't being removed. */
+  public boolean stands() {
+    return members().peers().stream()
+        .anyMatch(peer -> peer.id() == memberId && peer.role() == Peer.Role.VOTER);
   }
 
   public boolean member() {

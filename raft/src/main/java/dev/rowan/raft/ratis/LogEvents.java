@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,7 @@ final class LogEvents implements AutoCloseable {
   private final RaftGroupMemberId member;
   private final LogFiles files;
   private final RaftMeasures measures;
+  private volatile boolean reported;
 
   LogEvents(RaftConfig config, LogFiles files, RaftMeasures measures) {
     this.files = files;
@@ -29,6 +31,17 @@ final class LogEvents implements AutoCloseable {
     member =
         RaftGroupMemberId.valueOf(Peers.id(config.memberId()), Peers.group(config.clusterId()));
     RatisMetrics.listen(member, this);
+    checkReported();
+  }
+
+  /** Ratis derives the timer's name from a private class, and finds its metrics as a service. */
+  private void checkReported() {
+    Class<?> task = Internals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");
+    new SegmentedRaftLogMetrics(member).startTaskExecutionTimer(task).close();
+    if (!reported) {
+      close();
+      throw Internals.changed("it doesn't report new files of its log");
+    }
   }
 
   void synced(long nanos) {
@@ -42,6 +55,7 @@ final class LogEvents implements AutoCloseable {
 
   /** Makes a new file's name durable before it gets entries. A failure closes Ratis. */
   void fileStarted() {
+    reported = true;
     try {
       files.sync();
     } catch (IOException e) {

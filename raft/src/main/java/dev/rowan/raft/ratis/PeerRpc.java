@@ -85,6 +85,19 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
         .toList();
   }
 
+  /** The learners that Ratis is about to add. */
+  List<FollowerInfo> staged() {
+    return appenders.values().stream()
+        .filter(Appender::isStaged)
+        .map(Appender::getFollower)
+        .toList();
+  }
+
+  /** Most bytes of entries that another member accepts in one append. */
+  long appendBytesMax(long peerId) {
+    return links.entryBytesMax(peerId) + RatisProperties.ENTRY_OVERHEAD_BYTES;
+  }
+
   @Override
   public LogAppender newLogAppender(
       RaftServer.Division server, LeaderState state, FollowerInfo follower) {

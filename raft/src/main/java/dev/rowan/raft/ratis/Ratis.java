@@ -5,6 +5,7 @@ import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMeasures;
 import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.FoundLog;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
@@ -28,12 +29,14 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.function.CheckedSupplier;
@@ -51,6 +54,8 @@ public final class Ratis implements AutoCloseable {
   private final Leadership leadership;
   private final ScheduledExecutorService thread;
   private final Events events;
+  private final Internals internals = new Internals();
+  private final Roles roles;
   private final LeaderWatch watch;
   private final Votes votes;
   private final PeerRpc rpc;
@@ -102,6 +107,7 @@ public final class Ratis implements AutoCloseable {
     this.leadership = leadership;
     thread = around.threads.ratis();
     events = around.events;
+    roles = new Roles(leadership, internals);
     watch = new LeaderWatch(leadership, election);
     votes = new Votes(election, leadership, around.links, files, watch::diskStalls);
     rpc = new PeerRpc(config.timing(), leadership, around.links, votes, events::failed);
@@ -114,17 +120,25 @@ public final class Ratis implements AutoCloseable {
     applier =
         new Applier(machine, found.applied(), retention, files, around.threads.store(), events);
     stateMachine = new RatisStateMachine(applier, found, events);
-    appends = new LeaderAppends(leadership, events::failed);
+    appends = new LeaderAppends(leadership, applier::applied, events::failed);
     offers =
         new SnapshotOffers(
-            leadership, appends, stateMachine, around.snapshots, files, around.links, thread);
+            leadership,
+            appends,
+            stateMachine,
+            around.snapshots,
+            files,
+            around.links,
+            thread,
+            events::failed);
     administration = new Administration(config, leadership, thread);
     logEvents = new LogEvents(config, files, around.measures);
-    server = build(config, around.folder);
+    server = build(config, around.folder, found);
     leadership.attach(server.getDivision(Peers.group(config.clusterId())));
   }
 
-  private RaftServer build(RaftConfig config, RaftFolder folder) throws IOException {
+  private RaftServer build(RaftConfig config, RaftFolder folder, FoundLog found)
+      throws IOException {
     // A member that joins begins as a learner. A voter without a quorum would close itself.
     RaftPeer joining =
         RaftPeer.newBuilder()
@@ -142,13 +156,14 @@ public final class Ratis implements AutoCloseable {
         .setGroup(RaftGroup.valueOf(Peers.group(config.clusterId()), first))
         .setOption(RaftStorage.StartupOption.RECOVER)
         .setStateMachine(stateMachine)
-        .setProperties(RatisProperties.of(config, folder))
+        .setProperties(RatisProperties.of(config, folder, found))
         .setParameters(parameters)
         .build();
   }
 
   public void start() throws IOException {
     server.start();
+    roles.start();
     // The log may have grown over several short runs.
     retention.deleteThrough(applier.persisted().index());
   }
@@ -163,6 +178,25 @@ public final class Ratis implements AutoCloseable {
     if (offers.waiting()) {
       queue(offers::discardIfNeedless);
     }
+    if (roles.outdated()) {
+      queue(roles::update);
+    }
+    if (!rpc.staged().isEmpty()) {
+      queue(this::endStaging);
+    }
+  }
+
+  /**
+   * Adds new learners at once. Ratis would wait until they have caught up, and refuse all other
+   * changes meanwhile.
+   */
+  private void endStaging() {
+    synchronized (leadership.division()) {
+      List<FollowerInfo> staged = rpc.staged();
+      if (!staged.isEmpty()) {
+        internals.endStaging(leadership.division(), staged);
+      }
+    }
   }
 
   /** Answers one of Ratis' messages from another member. Called by the Raft thread. */
@@ -171,7 +205,7 @@ public final class Ratis implements AutoCloseable {
       case Frame.APPEND -> append(Payload.parse(body, AppendEntriesRequestProto.parser()));
       case Frame.VOTE -> {
         RequestVoteRequestProto request = Payload.parse(body, RequestVoteRequestProto.parser());
-        yield later(() -> votes.answer(from, request)).thenApply(Payload::of);
+        yield later(() -> vote(from, request)).thenApply(Payload::of);
       }
       case Frame.SNAPSHOT_NOTICE -> {
         var offer = Payload.parse(body, InstallSnapshotRequestProto.parser());
@@ -184,6 +218,14 @@ public final class Ratis implements AutoCloseable {
       }
       default -> throw new IllegalArgumentException("no message of Ratis: " + kind);
     };
+  }
+
+  /** Ratis starts the election timer with each vote. */
+  private RequestVoteReplyProto vote(long candidate, RequestVoteRequestProto request)
+      throws IOException {
+    RequestVoteReplyProto reply = votes.answer(candidate, request);
+    roles.update();
+    return reply;
   }
 
   private CompletableFuture<Payload> append(AppendEntriesRequestProto request) {
@@ -227,7 +269,8 @@ public final class Ratis implements AutoCloseable {
   private StartLeaderElectionReplyProto elect(StartLeaderElectionRequestProto request)
       throws IOException {
     if (!votes.mayStand()) {
-      throw new PeerError(PeerError.Code.REFUSED, "this member's disk doesn't answer");
+      throw new PeerError(
+          PeerError.Code.REFUSED, "this member has no vote, or its disk doesn't answer");
     }
     return ((RaftServerProtocol) leadership.division()).startLeaderElection(request);
   }

@@ -1,6 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.files.FoundLog;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.RaftFolder;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.apache.ratis.util.TimeDuration;
 /** Ratis' settings, with the reasons. */
 final class RatisProperties {
   /** Bytes that Ratis adds to a proposal in the log, at most. */
-  private static final int ENTRY_OVERHEAD_BYTES = 64 << 10;
+  static final int ENTRY_OVERHEAD_BYTES = 64 << 10;
 
   private static final int PREALLOCATED_BYTES = 4 << 20;
 
@@ -24,12 +25,12 @@ final class RatisProperties {
 
   private RatisProperties() {}
 
-  static RaftProperties of(RaftConfig config, RaftFolder folder) {
+  static RaftProperties of(RaftConfig config, RaftFolder folder, FoundLog found) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
     RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
     timing(properties, config.timing());
-    log(properties, config.limits());
+    log(properties, config.limits(), found.entryBytesMax());
     durability(properties);
     unused(properties);
     return properties;
@@ -51,8 +52,11 @@ final class RatisProperties {
     RaftServerConfigKeys.setStagingTimeout(properties, time(timing.proposal()));
   }
 
-  private static void log(RaftProperties properties, RaftConfig.Limits limits) {
-    SizeInBytes entry = SizeInBytes.valueOf(limits.entryBytesMax() + ENTRY_OVERHEAD_BYTES);
+  private static void log(RaftProperties properties, RaftConfig.Limits limits, int storedBytesMax) {
+    // Ratis reads its files with this limit too, and they may be from a start with a higher one.
+    SizeInBytes entry =
+        SizeInBytes.valueOf(
+            Math.max(limits.entryBytesMax(), storedBytesMax) + ENTRY_OVERHEAD_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, entry);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(entry.getSize() + ENTRY_OVERHEAD_BYTES));

@@ -1,6 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.OtherStoreException;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.files.SnapshotFiles;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
@@ -46,6 +48,7 @@ final class SnapshotOffers {
   private final LogFiles files;
   private final PeerLinks links;
   private final ScheduledExecutorService thread;
+  private final Consumer<Throwable> failed;
 
   /** Set from the request for a snapshot until it is here, and during the pause after a failure. */
   private boolean fetching;
@@ -60,7 +63,9 @@ final class SnapshotOffers {
       SnapshotFiles snapshots,
       LogFiles files,
       PeerLinks links,
-      ScheduledExecutorService thread) {
+      ScheduledExecutorService thread,
+      Consumer<Throwable> failed) {
+    this.failed = failed;
     this.leadership = leadership;
     this.appends = appends;
     this.machine = machine;
@@ -117,6 +122,10 @@ final class SnapshotOffers {
     if (failure == null) {
       fetched = copy;
       fetching = false;
+      return;
+    }
+    if (failure.getCause() instanceof OtherStoreException other) {
+      failed.accept(other);
       return;
     }
     PeerError error = PeerError.of(failure);

@@ -1,5 +1,7 @@
 package dev.rowan.raft.ratis;
 
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.Peer;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.transport.Frame;
@@ -8,6 +10,7 @@ import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +61,9 @@ public final class Votes {
   /** Another member with data; 0 if none is known. */
   private final AtomicLong holder = new AtomicLong();
 
+  /** Why votes were lost since the last leader, by the other member. */
+  private final Map<Long, String> refusals = new ConcurrentHashMap<>();
+
   /** When the next warning is due. Used by the Raft thread. */
   private long warnNanos;
 
@@ -93,7 +100,7 @@ public final class Votes {
 
   /** Whether this member may become the leader. */
   public boolean mayStand() {
-    return !awaitsData() && !diskStalls.getAsBoolean();
+    return leadership.stands() && !awaitsData() && !diskStalls.getAsBoolean();
   }
 
   /** Makes this member's vote for itself durable before another member learns of the term. */
@@ -123,6 +130,9 @@ public final class Votes {
     }
     // RemovalCheck decides about a removal: a leader also reports one to a member that joins.
     RequestVoteReplyProto.Builder reply = await(call).toBuilder().setShouldShutdown(false);
+    if (!empty && reply.hasLastEntry() && reply.getLastEntry().getIndex() < 0) {
+      refusals.put(voter, "its vote doesn't count, because it has no entry");
+    }
     if (!mayStand()) {
       reply.getServerReplyBuilder().setSuccess(false);
     }
@@ -206,7 +216,32 @@ public final class Votes {
     if (reply.getServerReply().getSuccess() && !request.getPreVote()) {
       files.sync();
     }
+    if (!reply.getServerReply().getSuccess()) {
+      refusals.put(candidate, "it was refused, because " + reason(candidate, request));
+    }
     return reply.toBuilder().setShouldShutdown(false).build();
+  }
+
+  private String reason(long candidate, RequestVoteRequestProto request) {
+    LogPosition own = leadership.last();
+    TermIndex other = TermIndex.valueOf(request.getCandidateLastEntry());
+    if (TermIndex.valueOf(own.term(), own.index()).compareTo(other) > 0) {
+      return "its log is older than this member's";
+    }
+    boolean known =
+        leadership.members().peers().stream()
+            .anyMatch(peer -> peer.id() == candidate && peer.role() == Peer.Role.VOTER);
+    return known
+        ? "this member had a leader, or had voted in that term"
+        : "this member doesn't know it as a voter";
+  }
+
+  /** Returns why votes were lost since the last call, by the other member. */
+  public Map<String, String> takeRefusals() {
+    Map<String, String> taken = new TreeMap<>();
+    refusals.forEach((member, why) -> taken.put(Peers.id(member).toString(), why));
+    refusals.clear();
+    return taken;
   }
 
   private RequestVoteReplyProto rejection(RequestVoteRequestProto request) {

@@ -9,7 +9,11 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
  * with the call's number, and a body. A reply has the number of its call.
  */
 public final class Frame {
-  /** The first frame of a connection: magic, cluster, calling member, called member. */
+  /**
+   * The first frame of a connection: magic, cluster, calling member, called member, and the term of
+   * the caller's last forced recovery. The reply is the size of the largest entry that the called
+   * member accepts. Older versions send neither the term nor the size.
+   */
   static final byte HELLO = 1;
 
   public static final byte VOTE = 2;

@@ -201,8 +201,8 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     } else if (!callsBack) {
       from = caller;
       measured = shared.measures().of(caller);
-      shared.links().resetBackoff(caller);
-      send(context, Frame.REPLY, call, Payload.EMPTY);
+      shared.links().greetedBy(caller, body.readableBytes() >= Long.BYTES ? body.readLong() : 0);
+      send(context, Frame.REPLY, call, Payload.ofLongs(shared.config().limits().entryBytesMax()));
     } else if (!shared
         .links()
         .calledBack(caller, Frame.lane(body.readLong()), context.channel(), this)) {

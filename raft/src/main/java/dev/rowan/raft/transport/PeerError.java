@@ -18,7 +18,10 @@ public final class PeerError extends IOException {
     REFUSED(3),
     FAILED(4),
     /** The call was never sent and never will be. Nothing was done. */
-    NOT_SENT(5);
+    NOT_SENT(5),
+
+    /** The caller is no member any more. Nothing was done. */
+    REMOVED(6);
 
     private final long wire;
 

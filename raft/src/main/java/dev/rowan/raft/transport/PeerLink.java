@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,7 @@ public final class PeerLink implements AutoCloseable {
   private final @Nullable PeerAddress address;
 
   private final Consumer<PeerRoute.Lane> callBack;
+  private final Runnable removed;
 
   /** Whether the connection is a route's, which only the route closes. */
   private volatile boolean shared;
@@ -64,13 +66,16 @@ public final class PeerLink implements AutoCloseable {
    *
    * @param connection opens the connection with this handler of its frames
    * @param callBack runs if the other member cannot reach this one
+   * @param removed runs if the other member refuses this one as removed
    */
   PeerLink(
       @Nullable PeerAddress address,
       Function<ChannelHandler, ChannelFuture> connection,
       PeerThreads threads,
       RaftMeasures.OfPeer measures,
-      Consumer<PeerRoute.Lane> callBack) {
+      Consumer<PeerRoute.Lane> callBack,
+      Runnable removed) {
+    this.removed = removed;
     this.address = address;
     this.threads = threads;
     this.measures = measures;
@@ -91,10 +96,18 @@ public final class PeerLink implements AutoCloseable {
    * Sends the first frame.
    *
    * @param atMost time that the other member has to confirm its identity
+   * @param entryBytesMax gets the other member's limit, if it names one
    */
-  void greet(Payload hello, Duration atMost) {
+  void greet(Payload hello, Duration atMost, LongConsumer entryBytesMax) {
+    Function<ByteBuf, Boolean> reply =
+        body -> {
+          if (body.readableBytes() >= Long.BYTES) {
+            entryBytesMax.accept(body.readLong());
+          }
+          return true;
+        };
     var _ =
-        call(Frame.HELLO, hello, atMost, body -> true)
+        call(Frame.HELLO, hello, atMost, reply)
             .whenCompleteAsync(
                 (greeted, thrown) -> {
                   if (thrown == null) {
@@ -309,7 +322,11 @@ public final class PeerLink implements AutoCloseable {
       if (kind == Frame.UNREACHED) {
         callBack.accept(Frame.lane(frame.readLong()));
       } else if (call != null && kind == Frame.ERROR) {
-        call.rejected(PeerError.read(frame));
+        PeerError error = PeerError.read(frame);
+        if (error.code() == PeerError.Code.REMOVED) {
+          removed.run();
+        }
+        call.rejected(error);
       } else if (call != null && kind == Frame.PART) {
         call.part(frame);
       } else if (call != null) {

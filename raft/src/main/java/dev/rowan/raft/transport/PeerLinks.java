@@ -33,6 +33,11 @@ public final class PeerLinks implements AutoCloseable {
 
   private volatile boolean closed;
 
+  private final Map<Long, Long> recoveries = new ConcurrentHashMap<>();
+  private final Map<Long, Long> entryLimits = new ConcurrentHashMap<>();
+  private volatile long recovery;
+  private volatile boolean refusedAsRemoved;
+
   public PeerLinks(
       RaftConfig config, int frameBytesMax, PeerThreads threads, RaftMeasures measures) {
     this.config = config;
@@ -67,8 +72,37 @@ public final class PeerLinks implements AutoCloseable {
     return route == null || closed ? null : route.link(lane);
   }
 
+  /** The term of the last forced recovery that this member descends from; 0 for none. */
+  public long recovery() {
+    return recovery;
+  }
+
+  public void setRecovery(long term) {
+    recovery = term;
+  }
+
+  /** The {@link #recovery} that another member has named. */
+  public long recoveryOf(long peerId) {
+    return recoveries.getOrDefault(peerId, 0L);
+  }
+
+  /**
+   * The size of the largest entry that another member accepts. This member's, until it is known.
+   */
+  public long entryBytesMax(long peerId) {
+    return entryLimits.getOrDefault(peerId, (long) config.limits().entryBytesMax());
+  }
+
+  /** Whether another member has refused a call of this one as that of a removed member. */
+  public boolean refusedAsRemoved() {
+    return refusedAsRemoved;
+  }
+
   /** Called when a member connects. The next call to it skips the pause after a failed attempt. */
-  public void resetBackoff(long peerId) {
+  void greetedBy(long peerId, long itsRecovery) {
+    if (itsRecovery > 0) {
+      recoveries.merge(peerId, itsRecovery, Math::max);
+    }
     PeerRoute route = routes.get(peerId);
     if (route != null) {
       route.resetBackoff();
@@ -143,9 +177,16 @@ public final class PeerLinks implements AutoCloseable {
       Function<ChannelHandler, ChannelFuture> connection) {
     PeerLink link =
         new PeerLink(
-            address, connection, threads, measures.of(peerId), lane -> callBack(peerId, lane));
+            address,
+            connection,
+            threads,
+            measures.of(peerId),
+            lane -> callBack(peerId, lane),
+            () -> refusedAsRemoved = true);
     link.greet(
-        Payload.ofLongs(Frame.MAGIC, config.clusterId(), config.memberId(), peerId), greetingMax);
+        Payload.ofLongs(Frame.MAGIC, config.clusterId(), config.memberId(), peerId, recovery),
+        greetingMax,
+        bytes -> entryLimits.put(peerId, bytes));
     return link;
   }
 

@@ -22,7 +22,7 @@ class MembersFileTest {
   private Segment segment(long... changes) {
     List<LogEntryProto> entries =
         java.util.Arrays.stream(changes).mapToObj(MembersFileTest::members).toList();
-    return new Segment(SegmentFile.open(folder, 1), 50, new TreeMap<>(), entries);
+    return new Segment(SegmentFile.open(folder, 1), 50, new TreeMap<>(), entries, 0);
   }
 
   @Test

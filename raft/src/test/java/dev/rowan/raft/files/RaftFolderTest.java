@@ -26,6 +26,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -146,7 +147,7 @@ class RaftFolderTest {
     Peer self = new Peer(1, cluster.address(1), Peer.Role.VOTER);
     Path current = open.renamed(last.getIndex()).path().resolveSibling(".");
     LogPosition next = new LogPosition(last.getTerm(), RECEIVED_INDEX + 1);
-    new LogFiles(current).append(Peers.entry(next, List.of(self)));
+    new LogFiles(current).append(List.of(Peers.entry(next, List.of(self))));
     return last.getTerm();
   }
 
@@ -210,7 +211,7 @@ class RaftFolderTest {
       cluster.write("after");
 
       cluster.open(4, RaftConfig.Start.JOIN);
-      Cluster.get(cluster.member(1).addVoter(4, cluster.address(4)));
+      cluster.addVoter(4);
 
       cluster.awaitSame("after");
       assertThat(cluster.ledger(4).texts()).containsExactly("seed", "after");
@@ -346,8 +347,58 @@ class RaftFolderTest {
       assertThat(cluster.member(2).peers()).extracting(Peer::id).containsExactly(2L);
       assertThat(cluster.ledger(2).peers()).extracting(Peer::id).containsExactly(2L);
       cluster.open(4, RaftConfig.Start.JOIN);
-      Cluster.get(cluster.member(2).addVoter(4, cluster.address(4)));
+      cluster.addVoter(4);
       cluster.awaitSame("alone");
+    }
+  }
+
+  /** A member with a file for each start, whose state has all entries. */
+  private Cluster restarted() throws Exception {
+    Cluster cluster = used();
+    for (int start = 0; start < 3; start++) {
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.write("first" + start);
+      cluster.write("second" + start);
+      cluster.close(1);
+    }
+    return cluster;
+  }
+
+  @Test
+  void filesBeforeAGapThatTheStateHasPassedAreDeleted() throws Exception {
+    Cluster cluster = restarted();
+    cluster.ledger(1).persist();
+    List<SegmentFile> files = new LogFiles(openSegment(cluster).path().getParent()).list();
+    Files.delete(files.get(1).path());
+
+    try (cluster) {
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.write("after");
+
+      assertThat(cluster.ledger(1).texts()).hasSize(17);
+      assertThat(files.getFirst().path()).doesNotExist();
+    }
+  }
+
+  /** Ratis deletes the later files, truncates a file, and then renames it. */
+  @Test
+  void fileThatWasTruncatedAndNotRenamedIsUsed() throws Exception {
+    Cluster cluster = restarted();
+    List<SegmentFile> files = new LogFiles(openSegment(cluster).path().getParent()).list();
+    Files.delete(files.getLast().path());
+    SegmentFile cut = files.get(files.size() - 2);
+    List<Long> ends = new ArrayList<>();
+    var _ = cut.read((bytes, end) -> ends.add(end));
+    try (FileChannel channel = FileChannel.open(cut.path(), StandardOpenOption.WRITE)) {
+      channel.truncate(ends.get(ends.size() - 2));
+    }
+    Files.delete(cut.path().resolveSibling(MembersFile.NAME));
+
+    try (cluster) {
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.write("after");
+
+      assertThat(cluster.ledger(1).texts()).endsWith("first1", "after");
     }
   }
 }

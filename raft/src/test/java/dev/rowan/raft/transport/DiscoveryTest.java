@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.PeerCalls;
@@ -12,7 +13,6 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMeasures;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.raft.TcpProxy;
 import dev.rowan.raft.member.RaftMembers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

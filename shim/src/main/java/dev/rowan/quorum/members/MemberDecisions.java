@@ -25,8 +25,7 @@ final class MemberDecisions {
   private final LongAdder promotions = new LongAdder();
 
   /**
-   * @param settleMax how long an answer waits for Raft's configuration to follow. The change itself
-   *     is committed by then
+   * @param settleMax how long an answer waits for Raft's set of members to follow the list
    */
   MemberDecisions(
       RaftMember raft,
@@ -74,6 +73,11 @@ final class MemberDecisions {
     if (rejection != null) {
       return answer(rejection);
     }
+    return raft.allAnswer(check.mustAnswer(change))
+        .thenCompose(all -> all ? propose(change) : answer(EtcdError.UNHEALTHY));
+  }
+
+  private CompletableFuture<MemberAnswer> propose(MemberChange change) {
     return proposals
         .propose(change)
         .thenCompose(outcome -> decided(change, outcome))
@@ -100,13 +104,13 @@ final class MemberDecisions {
 
   /**
    * Delays the answer until Raft's set has changed, so that the client's next call finds the new
-   * quorum.
+   * quorum. Without that change, the operator must not stop a member yet.
    */
   private CompletableFuture<MemberAnswer> whenSettled(long memberId, MemberAnswer answer) {
-    CompletableFuture<Void> settled = reconciliation.settled(memberId);
+    CompletableFuture<Boolean> settled = reconciliation.settled(memberId);
     var _ =
-        timer.schedule(() -> settled.complete(null), settleMax.toMillis(), TimeUnit.MILLISECONDS);
-    return settled.thenApply(done -> answer);
+        timer.schedule(() -> settled.complete(false), settleMax.toMillis(), TimeUnit.MILLISECONDS);
+    return settled.thenApply(done -> done ? answer : rejected(EtcdError.TIMED_OUT));
   }
 
   private static CompletableFuture<MemberAnswer> answer(EtcdError rejection) {

@@ -109,7 +109,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /** Whether the cluster has its first members. */
-  boolean begun() {
+  public boolean begun() {
     return changes > 0;
   }
 

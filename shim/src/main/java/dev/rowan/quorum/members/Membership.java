@@ -2,6 +2,7 @@ package dev.rowan.quorum.members;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
@@ -80,6 +81,12 @@ public final class Membership {
       waiting.complete(outcome);
     }
     listeners.forEach(Runnable::run);
+  }
+
+  /** The entry that removes all members but one. Equal on every call. */
+  public static ByteString alone(long memberId) {
+    MemberChange change = MemberChange.newBuilder().setAlone(memberId).build();
+    return Entry.newBuilder().setMemberChange(change).build().toByteString();
   }
 
   /** The current list. */

@@ -48,7 +48,6 @@ public final class QuorumMembers {
    * @param learnersMax --max-learners
    * @param election the election timeout
    * @param requestTimeout longest time of a client's call
-   * @param alone --force-new-cluster: the other members are lost and must leave the list
    */
   public record Options(
       long memberId,
@@ -57,8 +56,7 @@ public final class QuorumMembers {
       boolean strict,
       int learnersMax,
       Duration election,
-      Duration requestTimeout,
-      boolean alone) {}
+      Duration requestTimeout) {}
 
   /**
    * Connects the parts.
@@ -92,7 +90,7 @@ public final class QuorumMembers {
             proposals,
             reconciliation,
             timer,
-            options.election().multipliedBy(2));
+            options.requestTimeout());
     requests = new MemberRequests(leaders, decisions::decide, membership, carrier, timer, options);
     announcer = new MemberAnnouncer(options, membership, requests, timer);
     leadership =

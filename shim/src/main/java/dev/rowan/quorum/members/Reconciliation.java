@@ -1,25 +1,28 @@
 package dev.rowan.quorum.members;
 
-import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerProgress;
+import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.store.cluster.PeerUrls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -32,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * in the list, not in Raft's set              added as a learner, once it is reachable
- * a voter in the list, a learner in the set   promoted, once it is up to date
+ * a voter in the list, a learner in the set   promoted, once it and all voters are up to date
  * removed from the list                       removed
  * at another address                          moved
  * </pre>
@@ -42,14 +45,18 @@ import org.slf4j.LoggerFactory;
  * change the leader requests the read index, so that it doesn't act on a list that is older than
  * Raft's set.
  *
- * <p>The first leader of a cluster also proposes the first members, and a member that was started
- * with --force-new-cluster removes the others from the list.
+ * <p>Ratis refuses the vote for a candidate that the voter doesn't know as a voter. So a promotion
+ * waits while a voter is down, unless --strict-reconfig-check is off.
+ *
+ * <p>The first leader of a cluster also proposes the first members.
  *
  * <p>Runs on the timer thread, except {@link #wake} and {@link #settled}; never waits.
  */
 final class Reconciliation {
   /** Longest time for which a member that has just started waits to be added. */
   static final Duration PERIOD = Duration.ofMillis(300);
+
+  private static final Duration MOMENT = Duration.ofMillis(20);
 
   /** Entries that a learner may lack when it is promoted. It gets them within moments. */
   private static final long BEHIND_MAX = 1_000;
@@ -65,8 +72,7 @@ final class Reconciliation {
 
   private final long self;
 
-  /** Whether the other members must be removed before anything else happens. */
-  private boolean toBeAlone;
+  private final boolean strict;
 
   private boolean underWay;
   private int turn;
@@ -75,7 +81,7 @@ final class Reconciliation {
   private final Map<Long, String> loggedErrors = new HashMap<>();
 
   /** A caller that waits until Raft's set agrees with the list about a member. */
-  private record Awaited(long memberId, CompletableFuture<Void> settled) {}
+  private record Awaited(long memberId, CompletableFuture<Boolean> settled) {}
 
   /** A change that Raft's set needs. */
   private record Step(long memberId, Kind kind, Supplier<CompletableFuture<Void>> change) {}
@@ -99,7 +105,7 @@ final class Reconciliation {
     this.timer = timer;
     election = options.election();
     self = options.memberId();
-    toBeAlone = options.alone();
+    strict = options.strict();
   }
 
   /** Checks at once, unless this member is stopping. */
@@ -112,10 +118,11 @@ final class Reconciliation {
   }
 
   /**
-   * Completed once Raft's set agrees with the list about a member, or once this member doesn't
-   * lead. A caller that stops waiting completes it.
+   * Completed with true once Raft's set agrees with the list about a member, and the members that
+   * need that change have it. False if this member doesn't lead any more. A caller that stops
+   * waiting completes it.
    */
-  CompletableFuture<Void> settled(long memberId) {
+  CompletableFuture<Boolean> settled(long memberId) {
     Awaited one = new Awaited(memberId, new CompletableFuture<>());
     awaited.add(one);
     wake();
@@ -125,8 +132,9 @@ final class Reconciliation {
   void check() {
     boolean leads = raft.status().leader();
     awaited.removeIf(one -> {
-      if (!leads || agrees(one.memberId)) {
-        one.settled.complete(null);
+      boolean agrees = agrees(one.memberId);
+      if (agrees || !leads) {
+        one.settled.complete(agrees);
       }
       return one.settled.isDone();
     });
@@ -134,7 +142,7 @@ final class Reconciliation {
     if (underWay || !leads || membership.view().members().isEmpty()) {
       return;
     }
-    if (toBeAlone || !membership.view().begun()) {
+    if (!membership.view().begun()) {
       beginList();
     } else if (!steps().isEmpty()) {
       CompletableFuture<Long> settled = raft.readIndex();
@@ -160,42 +168,34 @@ final class Reconciliation {
     });
   }
 
-  /** Proposes the first members, or this one alone if the others are lost. */
+  /** Proposes the first members. */
   private void beginList() {
-    MemberList now = membership.view();
-    MemberChange.Builder change = MemberChange.newBuilder().setToken(MemberRequests.token());
-    if (now.begun()) {
-      change.setAlone(self);
-    } else {
-      change.setBegin(now.toProto());
-    }
-    CompletableFuture<MemberList.Outcome> proposed = proposals.propose(change.build());
+    MemberChange change =
+        MemberChange.newBuilder()
+            .setToken(MemberRequests.token())
+            .setBegin(membership.view().toProto())
+            .build();
+    CompletableFuture<MemberList.Outcome> proposed = proposals.propose(change);
     underWay = true;
-    var _ =
-        proposed.whenComplete((outcome, thrown) ->
-            continueOnTimer(() -> {
-              underWay = false;
-              if (outcome != null) {
-                decided(change, outcome.rejection());
-              }
-            }));
-  }
-
-  private void decided(MemberChange.Builder change, @Nullable EtcdError rejection) {
-    if (rejection == null && change.hasAlone()) {
-      toBeAlone = false;
-    } else if (rejection != null && change.hasAlone()) {
-      warnOnce(self, "this process is no member, so it cannot be the only one");
-    }
+    var _ = proposed.whenComplete((outcome, thrown) -> continueOnTimer(() -> underWay = false));
   }
 
   private boolean agrees(long memberId) {
     Member member = membership.view().member(memberId);
     Peer peer = peers().get(memberId);
+    Set<Long> informed = raft.withNewestMembers();
     if (member == null || peer == null) {
-      return peer == null;
+      return peer == null && !informed.isEmpty();
     }
-    return member.getLearner() == (peer.role() == Peer.Role.LEARNER);
+    return member.getLearner() == (peer.role() == Peer.Role.LEARNER)
+        && informed.containsAll(needed(memberId));
+  }
+
+  /** The members that must learn of a promotion. */
+  private Set<Long> needed(long promoted) {
+    Set<Long> needed = new HashSet<>(strict ? raft.voters() : Set.of());
+    needed.add(promoted);
+    return needed;
   }
 
   private Map<Long, Peer> peers() {
@@ -240,6 +240,10 @@ final class Reconciliation {
                 case REMOVE -> "a member left the quorum";
               });
       check();
+      if (!awaited.isEmpty()) {
+        // The last voters get the change a moment after its commit.
+        var _ = timer.schedule(this::check, MOMENT.toMillis(), TimeUnit.MILLISECONDS);
+      }
     } else {
       warnOnce(
           step.memberId, step.kind.name().toLowerCase(Locale.ROOT) + ": " + thrown.getMessage());
@@ -297,8 +301,24 @@ final class Reconciliation {
     if (!addresses.contains(peer.address())) {
       return new Step(id, Kind.MOVE, () -> raft.changeAddress(id, addresses.getFirst()));
     }
-    boolean promote = !member.getLearner() && peer.role() == Peer.Role.LEARNER && upToDate(id);
-    return promote ? new Step(id, Kind.PROMOTE, () -> raft.promote(id)) : null;
+    if (member.getLearner() || peer.role() == Peer.Role.VOTER || !upToDate(id)) {
+      return null;
+    }
+    if (!needed(id).stream().allMatch(other -> other == self || upToDate(other))) {
+      warnOnce(id, "it gets its vote once all voters run, or the lost ones are removed");
+      return null;
+    }
+    return new Step(id, Kind.PROMOTE, () -> promote(id));
+  }
+
+  /** A member that has just ended still looks up to date. */
+  private CompletableFuture<Void> promote(long id) {
+    return raft.allAnswer(needed(id))
+        .thenCompose(all ->
+            all
+                ? raft.promote(id)
+                : CompletableFuture.failedFuture(
+                    new RaftException.ChangeRejected("a voter doesn't answer")));
   }
 
   /** Sockets come last, because members of older versions know only host:port. */

@@ -65,6 +65,21 @@ final class ReconfigurationCheck {
     };
   }
 
+  /**
+   * The members that must answer a new call before a change. A voter that misses the promotion of
+   * another would refuse its vote for that member.
+   */
+  Set<Long> mustAnswer(MemberChange change) {
+    Set<Long> ids = new HashSet<>();
+    if (strict && (change.hasPromote() || (change.hasAdd() && !change.getAdd().getLearner()))) {
+      ids.addAll(raft.get().voters);
+    }
+    if (strict && change.hasPromote()) {
+      ids.add(change.getPromote());
+    }
+    return ids;
+  }
+
   private @Nullable EtcdError adding(Member added, MemberList members) {
     List<Member> voters = members.voters();
     long started = started(voters);

@@ -46,7 +46,7 @@ class MemberRequestsTest {
     LeaderTracker leaders = new LeaderTracker();
     leaders.changed(1, SELF);
     QuorumMembers.Options options =
-        new QuorumMembers.Options(SELF, "m1", List::of, true, 1, election, requestTimeout, false);
+        new QuorumMembers.Options(SELF, "m1", List::of, true, 1, election, requestTimeout);
     return new MemberRequests(
             leaders,
             change -> CompletableFuture.completedFuture(answers.apply(attempts.incrementAndGet())),

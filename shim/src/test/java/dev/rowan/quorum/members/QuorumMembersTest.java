@@ -273,8 +273,32 @@ class QuorumMembersTest {
       group.close(leader);
 
       group.open(id, listen);
-      group.awaitRole(id, Peer.Role.VOTER);
+      group.awaitRole(id, Peer.Role.LEARNER);
       assertThat(list(group, id)).hasSize(4);
+      assertThat(group.member(next).raft().voters()).as("while a voter is down").hasSize(3);
+
+      group.open(leader, RaftConfig.Start.NEW);
+      group.awaitRole(id, Peer.Role.VOTER);
+    }
+  }
+
+  /** The voter has only just ended, so it still counts as connected. */
+  @Test
+  void learnerIsNotPromotedWhileAVoterIsDown() throws Exception {
+    try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
+      long leader = group.awaitLeader();
+      long voter = group.aFollower();
+      InetSocketAddress listen = Ports.freeAddress();
+      long id = add(group, leader, MemberGroup.place(listen), true).getMember().getID();
+      group.open(id, listen);
+      group.awaitRole(id, Peer.Role.LEARNER);
+      await().atMost(MemberGroup.PATIENCE).until(group.member(id).members().published()::isDone);
+
+      group.close(voter);
+
+      MemberPromoteRequest promote = MemberPromoteRequest.newBuilder().setID(id).build();
+      rejected(EtcdError.UNHEALTHY, () -> group.member(leader).cluster().memberPromote(promote));
+      assertThat(group.member(leader).raft().voters()).hasSize(3);
     }
   }
 

@@ -1,4 +1,4 @@
-package dev.rowan.raft.ratis;
+package dev.rowan.raft.files;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;

@@ -1,4 +1,4 @@
-package dev.rowan.raft;
+package dev.rowan.harness;
 
 import java.io.DataInputStream;
 import java.io.IOException;

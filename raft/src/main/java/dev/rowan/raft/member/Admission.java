@@ -1,0 +1,79 @@
+package dev.rowan.raft.member;
+
+import dev.rowan.raft.PeerDirectory;
+import dev.rowan.raft.files.Peers;
+import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.transport.PeerError;
+import dev.rowan.raft.transport.PeerLinks;
+import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+
+/**
+ * Refuses the calls of former members. Ratis would follow any of them that has a higher term.
+ *
+ * <p>A caller that this member doesn't know may have joined while this member was down. Or it may
+ * have joined the old cluster, which a forced recovery has left. So each connection names the term
+ * of the last recovery that its caller descends from:
+ *
+ * <pre>
+ * 1 is down; 4 joins 2 and 3     all name 0
+ * 1 recovers alone, in term 7    1 stores 7, and removes 2 and 3. It never knew 4
+ * 5 joins 1                      5 stores 7 at the first call
+ * 2, 3 and 4 return              1 refuses 2 and 3 as removed, and 4 because it names 0
+ * </pre>
+ *
+ * <p>Any thread.
+ */
+final class Admission {
+
+  private final Leadership leadership;
+  private final Ratis ratis;
+  private final PeerLinks links;
+  private final PeerDirectory directory;
+  private final RaftFolder folder;
+
+  Admission(Ratis.Surroundings around, Leadership leadership, Ratis ratis) throws IOException {
+    this.leadership = leadership;
+    this.ratis = ratis;
+    links = around.links();
+    directory = around.config().directory();
+    folder = around.folder();
+    links.setRecovery(folder.recovery());
+  }
+
+  /** Fails if a call must not be executed. */
+  void check(long caller) throws IOException {
+    long recovery = links.recoveryOf(caller);
+    boolean removed = directory.isRemoved(caller);
+    if (recovery > links.recovery()) {
+      adopt(recovery);
+    }
+    if ((!removed && recovery >= links.recovery()) || leadership.members().member(caller)) {
+      return;
+    }
+    if (removed && !inAppliedMembers(caller)) {
+      throw new PeerError(PeerError.Code.REMOVED, "the caller was removed from the cluster");
+    }
+    if (recovery < links.recovery()) {
+      throw new PeerError(
+          PeerError.Code.REFUSED, "this member has left the caller by --force-new-cluster");
+    }
+  }
+
+  /** A leader that removes itself must still commit that change. */
+  private boolean inAppliedMembers(long caller) {
+    LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
+    return applied != null
+        && Peers.ofOldAndNew(applied.getConfigurationEntry()).stream()
+            .anyMatch(peer -> peer.id() == caller);
+  }
+
+  private synchronized void adopt(long recovery) throws IOException {
+    if (recovery > links.recovery()) {
+      folder.setRecovery(recovery);
+      links.setRecovery(recovery);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package dev.rowan.raft.ratis;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+
+/**
+ * The private parts of Ratis that the guards need. The constructor finds them all, so a version of
+ * Ratis without one of them fails at the start. Callers hold the division's lock.
+ */
+final class Internals {
+
+  private static final String REASON = "Rowan";
+
+  private final Class<?> server = type("impl.RaftServerImpl");
+  private final Class<?> role = type("impl.RoleInfo");
+  private final Class<?> leader = type("impl.LeaderStateImpl");
+
+  private final Method getRole = method(server, "getRole");
+  private final Method startAsPeer = method(server, "startAsPeer", RaftPeerRole.class);
+  private final Method transitionRole = method(role, "transitionRole", RaftPeerRole.class);
+  private final Method getTimer = method(role, "getFollowerState");
+  private final Method startTimer = method(role, "startFollowerState", server, Object.class);
+  private final Method stopTimer = method(role, "shutdownFollowerState");
+  private final Method getLeader = method(role, "getLeaderState");
+  private final Method inStaging = method(leader, "inStagingState");
+  private final Method checkStaging = method(leader, "checkStaging");
+  private final Method catchUp = method(type("impl.FollowerInfoImpl"), "catchUp");
+
+  /** Finds a class below {@code org.apache.ratis.server}. */
+  static Class<?> type(String name) {
+    try {
+      return Class.forName(
+          "org.apache.ratis.server." + name, false, RaftServer.class.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      throw changed(e.toString());
+    }
+  }
+
+  private static Method method(Class<?> type, String name, Class<?>... parameters) {
+    try {
+      Method method = type.getDeclaredMethod(name, parameters);
+      method.setAccessible(true);
+      return method;
+    } catch (NoSuchMethodException e) {
+      throw changed(e.toString());
+    }
+  }
+
+  static IllegalStateException changed(String what) {
+    return new IllegalStateException("Rowan was built for another version of Ratis: " + what);
+  }
+
+  private static Object call(Method method, Object target, Object... arguments) {
+    try {
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException | IllegalAccessException e) {
+      throw new IllegalStateException("Ratis failed in " + method.getName(), e);
+    }
+  }
+
+  /** Makes a member that Ratis left initializing a running follower. */
+  void run(RaftServer.Division member) {
+    var _ = call(startAsPeer, member, RaftPeerRole.FOLLOWER);
+  }
+
+  /** Makes a listener a follower. */
+  void follow(RaftServer.Division member) {
+    var _ = call(transitionRole, call(getRole, member), RaftPeerRole.FOLLOWER);
+  }
+
+  /** Whether a follower's election timer runs. Needs no lock. */
+  boolean hasTimer(RaftServer.Division member) {
+    return ((Optional<?>) call(getTimer, call(getRole, member))).isPresent();
+  }
+
+  void startTimer(RaftServer.Division member) {
+    var _ = call(startTimer, call(getRole, member), member, REASON);
+  }
+
+  void stopTimer(RaftServer.Division member) {
+    var _ = call(stopTimer, call(getRole, member));
+  }
+
+  /** Lets a leader add new learners now, however far behind they are. */
+  void endStaging(RaftServer.Division member, List<FollowerInfo> learners) {
+    Object state = ((Optional<?>) call(getLeader, call(getRole, member))).orElse(null);
+    if (state != null) {
+      for (FollowerInfo learner : learners) {
+        var _ = call(catchUp, learner);
+      }
+      if ((Boolean) call(inStaging, state)) {
+        var _ = call(checkStaging, state);
+      }
+    }
+  }
+}

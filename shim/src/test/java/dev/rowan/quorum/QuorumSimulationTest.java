@@ -1,0 +1,65 @@
+package dev.rowan.quorum;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Folders;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Drawn histories keep the promises of {@link SimulatedQuorum}. */
+@Suite.Ci
+@Suite.Seeds
+final class QuorumSimulationTest {
+
+  private static final int HISTORIES = Integer.getInteger("rowan.quorum.histories", 8);
+
+  /** Histories mostly wait, so several run at a time. */
+  private static final int AT_A_TIME = Integer.getInteger("rowan.quorum.parallel", 4);
+
+  @TempDir Path folder;
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void noHistoryBreaksAPromise() throws InterruptedException {
+    long first = Seed.get();
+    List<Future<Integer>> histories = new ArrayList<>();
+    List<String> broken = new ArrayList<>();
+    int runbooks = 0;
+    try (ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME)) {
+      for (int i = 0; i < HISTORIES; i++) {
+        long seed = first + i;
+        histories.add(threads.submit(() -> run(seed)));
+      }
+      for (Future<Integer> history : histories) {
+        try {
+          runbooks += history.get();
+        } catch (ExecutionException e) {
+          System.out.println(e.getCause().getMessage());
+          broken.add(e.getCause().getMessage());
+        }
+      }
+    }
+
+    System.out.printf(
+        "%d histories, %d broke a promise, %d runbooks%n", HISTORIES, broken.size(), runbooks);
+    assertThat(broken).isEmpty();
+  }
+
+  private int run(long seed) throws Exception {
+    Path own = folder.resolve("history-" + seed);
+    int runbooks = SimulatedQuorum.run(seed, own);
+    Folders.delete(own);
+    return runbooks;
+  }
+}
