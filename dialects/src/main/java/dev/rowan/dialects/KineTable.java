@@ -9,6 +9,12 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * 41  /registry/pods/a   1        0        0                0              0      …
  * 42  /registry/pods/a   0        0        41               41             0      …
  * 43  gap-43             0        1        …      an id that a rolled back transaction took
- *     compact_rev_key                                       the compact revision
- *     compact_rev_key_apiserver                             the same, as kube-apiserver counts it
+ *     compact_rev_key                                       kine's own compact revision
+ *     compact_rev_key_apiserver                             kube-apiserver's compact_rev_key
  * </pre>
  *
  * <p>The table has no versions of keys, and lacks the ids of failed transactions. So it only yields
@@ -39,11 +45,20 @@ public final class KineTable implements AutoCloseable {
   private static final String SNAPSHOT =
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
-  /** Rows that a driver fetches at a time. The largest have 1.5 MB. */
+  /** Rows of one query. The largest have 1.5 MB. */
   private static final int FETCH_ROWS = 100;
 
+  private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8("compact_rev_key");
+  private static final ByteString APISERVERS_KEY =
+      ByteString.copyFromUtf8("compact_rev_key_apiserver");
+
+  /**
+   * kine's value of {@link #APISERVERS_KEY}: the version, and in newer releases the client's value.
+   */
+  private static final Pattern VERSIONED = Pattern.compile("(?s)([0-9]{1,18})(?:\\|(.*))?");
+
   private final Connection connection;
-  private final String liveRows;
+  private final KineQueries queries;
   private final String name;
   private final Errors errors;
   private final long revision;
@@ -68,9 +83,9 @@ public final class KineTable implements AutoCloseable {
   }
 
   private KineTable(
-      Connection connection, String liveRows, String name, Errors errors, long revision) {
+      Connection connection, KineQueries queries, String name, Errors errors, long revision) {
     this.connection = connection;
-    this.liveRows = liveRows;
+    this.queries = queries;
     this.name = name;
     this.errors = errors;
     this.revision = revision;
@@ -127,8 +142,7 @@ public final class KineTable implements AutoCloseable {
     try {
       begin.run();
       KineQueries queries = new KineQueries(sql);
-      return new KineTable(
-          connection, queries.liveRows(), name, errors, queries.newestId(connection));
+      return new KineTable(connection, queries, name, errors, queries.newestId(connection));
     } catch (SQLException e) {
       close(connection);
       throw errors.translate(e, "reading kine's table in " + name);
@@ -142,16 +156,63 @@ public final class KineTable implements AutoCloseable {
 
   /** Passes every live key to a visitor, in the order of revisions. */
   public void rows(Visitor visitor) throws LogException {
-    try (Statement statement = connection.createStatement()) {
-      statement.setFetchSize(FETCH_ROWS);
-      try (ResultSet result = statement.executeQuery(liveRows)) {
-        while (result.next()) {
-          visitor.row(row(result));
+    try {
+      LongStream.Builder newest = LongStream.builder();
+      queries.newestIds(connection, newest::add);
+      long[] ids = newest.build().sorted().toArray();
+      checkCount(ids.length, queries.keys(connection));
+      for (int from = 0; from < ids.length; from += FETCH_ROWS) {
+        int to = Math.min(ids.length, from + FETCH_ROWS);
+        for (LogRow row : live(Arrays.stream(ids, from, to).boxed().toList())) {
+          visitor.row(row);
         }
       }
     } catch (SQLException e) {
       throw errors.translate(e, "reading kine's table in " + name);
     }
+  }
+
+  private List<LogRow> live(List<Long> ids) throws SQLException {
+    List<LogRow> rows = new ArrayList<>();
+    int[] received = {0};
+    queries.rows(
+        connection,
+        ids,
+        result -> {
+          received[0]++;
+          LogRow row = result.getInt(7) == 0 ? row(result) : null;
+          if (row != null && !row.key().equals(COMPACT_KEY)) {
+            rows.add(row.key().equals(APISERVERS_KEY) ? compactKey(row) : row);
+          }
+        });
+    checkCount(received[0], ids.size());
+    return rows;
+  }
+
+  private static void checkCount(long received, long counted) throws SQLException {
+    if (received != counted) {
+      throw new SQLException(
+          "the database returned %d of %d rows. Check whether a setting or a proxy limits results"
+              .formatted(received, counted));
+    }
+  }
+
+  /**
+   * The key as kube-apiserver knows it. A running kube-apiserver compares its version at each
+   * compaction, and panics if the key is missing (kubernetes/kubernetes#139252).
+   */
+  private static LogRow compactKey(LogRow stored) {
+    Matcher parts = VERSIONED.matcher(stored.value().toStringUtf8());
+    boolean known = parts.matches();
+    String value = known && parts.group(2) != null ? parts.group(2) : "0";
+    long version = known ? Math.max(1, Long.parseLong(parts.group(1))) : 1;
+    return new LogRow(
+        stored.id(),
+        COMPACT_KEY,
+        ByteString.copyFromUtf8(value),
+        stored.createRevision(),
+        version,
+        0);
   }
 
   private static LogRow row(ResultSet result) throws SQLException {

@@ -31,6 +31,9 @@ public final class Outages {
    */
   private static final String PARAMETER_REFUSED = "unsupported startup parameter";
 
+  /** The message of MariaDB's driver about a login that took too long. It has no code. */
+  private static final String SLOW_LOGIN = "reached during authentication phase";
+
   private Outages() {}
 
   /** Whether the same call may succeed later, without a change by anybody. */
@@ -65,6 +68,7 @@ public final class Outages {
       return false;
     }
     return error instanceof SQLTransientException
+        || String.valueOf(error.getMessage()).contains(SLOW_LOGIN)
         || CODES.contains(error.getErrorCode())
         || (error.getSQLState() != null && STATES.contains(error.getSQLState()));
   }

@@ -33,6 +33,12 @@ public abstract class KineTableContract {
 
   private void change(long id, String name, int created, int deleted, long create, long lease)
       throws SQLException {
+    change(id, name, created, deleted, create, lease, "v\0" + id);
+  }
+
+  private void change(
+      long id, String name, int created, int deleted, long create, long lease, String value)
+      throws SQLException {
     try (Connection connection = connect();
         PreparedStatement insert =
             connection.prepareStatement(
@@ -44,7 +50,7 @@ public abstract class KineTableContract {
       insert.setInt(4, deleted);
       insert.setLong(5, create);
       insert.setLong(6, lease);
-      insert.setBytes(7, ("v\0" + id).getBytes(StandardCharsets.UTF_8));
+      insert.setBytes(7, value.getBytes(StandardCharsets.UTF_8));
       insert.executeUpdate();
     }
   }
@@ -68,7 +74,7 @@ public abstract class KineTableContract {
     change(4, "/a", 0, 0, 2, 0);
     change(5, "/c", 1, 0, 0, 0);
     change(6, "/c", 0, 1, 5, 0);
-    change(7, "compact_rev_key_apiserver", 1, 0, 0, 0);
+    change(7, "compact_rev_key_apiserver", 1, 0, 0, 0, "41|6");
     change(8, "gap-8", 0, 1, 0, 0);
     List<LogRow> rows = new ArrayList<>();
 
@@ -80,7 +86,26 @@ public abstract class KineTableContract {
       kine.rows(rows::add);
     }
 
-    assertThat(rows).containsExactly(live(3, "/b", 3, 1, 3600), live(4, "/a", 2, 2, 0));
+    assertThat(rows)
+        .containsExactly(live(3, "/b", 3, 1, 3600), live(4, "/a", 2, 2, 0), compactKey(7, "6", 41));
+  }
+
+  private static LogRow compactKey(long id, String value, long version) {
+    ByteString key = ByteString.copyFromUtf8("compact_rev_key");
+    return new LogRow(RowId.first(id), key, ByteString.copyFromUtf8(value), id, version, 0);
+  }
+
+  @Test
+  void compactKeyOfAnOlderKineHasOnlyItsVersion() throws Exception {
+    execute(table());
+    change(1, "compact_rev_key_apiserver", 1, 0, 0, 0, "12");
+    List<LogRow> rows = new ArrayList<>();
+
+    try (KineTable kine = endpoint().openKine()) {
+      kine.rows(rows::add);
+    }
+
+    assertThat(rows).containsExactly(compactKey(1, "0", 12));
   }
 
   @Test

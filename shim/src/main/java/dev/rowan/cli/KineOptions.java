@@ -5,6 +5,7 @@ import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.FlagType;
@@ -54,6 +55,8 @@ final class KineOptions {
             CA certificates, client certificate and key for the connection to the database.
         --skip-verify
             Encrypt the connection to the database, but do not verify the server.
+        --datastore-max-open-connections <number>
+            Most connections to the database, at least 2. Default: 0, no limit.
         --listen-address <address>
             Address for clients: host:port or unix://path. Default: 0.0.0.0:2379.
         --server-cert-file, --server-key-file <path>
@@ -171,6 +174,12 @@ final class KineOptions {
     // The endpoint may come from a configuration file, to which kine's flags don't apply.
     boolean own = endpoint.equals(translated.get(Flag.ENDPOINT.key()));
     boolean remote = own && !endpoint.text().startsWith("sqlite:");
+    FlagValue connections = value(KineFlags.CONNECTIONS, FlagType.ANY, "");
+    if (!remote && given.flags().containsKey(KineFlags.CONNECTIONS)) {
+      flags.hasNoEffect(connections);
+    } else if (connectionsMax() == 1) {
+      flags.note("Rowan needs two connections to the database, and may open both", connections);
+    }
     Invocation server = CommandLine.server(flags, remote ? connection() : Map.of(), terminal);
     if (!(server instanceof Invocation.Serve(var config, var notes))) {
       return server;
@@ -299,6 +308,13 @@ final class KineOptions {
     return !value.isEmpty() && !ofClients;
   }
 
+  private long connectionsMax() throws UsageException {
+    // For kine, a negative number means no limit too.
+    return text(KineFlags.CONNECTIONS).startsWith("-")
+        ? 0
+        : value(KineFlags.CONNECTIONS, FlagType.WHOLE, "0").number();
+  }
+
   /** Options for the database's URL, by PostgreSQL's names. */
   private Map<String, String> connection() throws UsageException {
     Map<String, String> options = new HashMap<>();
@@ -309,6 +325,10 @@ final class KineOptions {
     options.values().removeIf(String::isEmpty);
     if (unverified || !options.isEmpty()) {
       options.put("sslmode", unverified ? "require" : "verify-full");
+    }
+    if (connectionsMax() > 0) {
+      long limit = Math.clamp(connectionsMax(), ServerDatabase.CONNECTIONS_MIN, Short.MAX_VALUE);
+      options.put(ServerDatabase.CONNECTIONS_MAX, Long.toString(limit));
     }
     options.putAll(KineEndpoint.OPTIONS);
     return options;

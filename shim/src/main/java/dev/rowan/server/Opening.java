@@ -127,6 +127,9 @@ final class Opening {
           StartException failure = Predecessor.takeOver(kine, endpoint);
           opened = openLog(endpoint);
           if (failure != null && !isInUse(opened.head(), failure)) {
+            if (databaseFailure(failure) instanceof LogException cause && Outages.mayPass(cause)) {
+              throw cause;
+            }
             throw failure;
           }
         } else {
@@ -183,9 +186,13 @@ final class Opening {
    * right only if another instance has written since.
    */
   private static boolean isInUse(Head head, StartException failure) {
-    boolean databaseFailed =
-        failure.getCause() != null && failure.getCause().getCause() instanceof LogException;
-    return head.position() > (databaseFailed ? FRESH_POSITION : IMPORTED_POSITION);
+    return head.position()
+        > (databaseFailure(failure) != null ? FRESH_POSITION : IMPORTED_POSITION);
+  }
+
+  private static @Nullable LogException databaseFailure(StartException failure) {
+    Throwable command = failure.getCause();
+    return command != null && command.getCause() instanceof LogException cause ? cause : null;
   }
 
   private RevisionLog openLog(Endpoint endpoint) throws LogException, StartException {
@@ -228,6 +235,9 @@ final class Opening {
     }
     try {
       if (!config.isOn(Flag.IGNORE_NEWER_SOURCE)) {
+        if (!config.isOn(Flag.BEGIN_EMPTY)) {
+          NewerSource.checkNotRestored(store.state(), config.endpoint(), config.quorum());
+        }
         NewerSource.check(
             store.state(), config.endpoint(), config.kine().endpoint(), config.quorum());
       }

@@ -13,6 +13,7 @@ import dev.rowan.api.lock.LockService;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.continuous.Backups;
+import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
@@ -130,11 +131,17 @@ public final class Server implements AutoCloseable {
     ThreadFactory storeThreads =
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
     Host host = new Host(storeThreads, MemoryBudget.ofHeap(), metrics, loops::current, failed);
+    if (!config.isOn(Flag.BEGIN_EMPTY)) {
+      EtcdRestore.complete(config.endpoint(), config.quorum());
+    }
     Quorum quorum = openQuorum(config, starting, stopAsked, failed);
     Cluster cluster = cluster(config, quorum);
     Store store =
         part(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
     store.start();
+    if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
+      store.maintenance().quota().warnIfLargerThanVolume(file);
+    }
     BackupConfig backup = config.backup();
     // It closes after the port, so it uploads the last acknowledged write.
     BackupStatus backups =

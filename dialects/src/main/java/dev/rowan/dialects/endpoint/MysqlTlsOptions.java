@@ -23,6 +23,7 @@ final class MysqlTlsOptions {
   private static final List<String> LOGINS =
       List.of(
           "caching_sha2_password",
+          "sha256_password",
           "client_ed25519",
           "parsec",
           "auth_gssapi_client",

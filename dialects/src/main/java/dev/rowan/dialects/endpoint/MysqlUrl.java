@@ -1,6 +1,7 @@
 package dev.rowan.dialects.endpoint;
 
 import dev.rowan.dialects.server.PasswordFile;
+import dev.rowan.dialects.server.ServerDatabase;
 import java.nio.file.Path;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
@@ -91,7 +92,7 @@ final class MysqlUrl {
 
   static Endpoint.Mysql parse(String rest, Map<String, String> options) {
     MysqlUrl url = new MysqlUrl();
-    options.forEach(url.tls::flag);
+    options.forEach(url::flag);
     url.named = !LOGIN.matcher(rest).find();
     Matcher dsn = DSN.matcher(rest);
     if (dsn.matches()) {
@@ -105,6 +106,15 @@ final class MysqlUrl {
     url.location(question < 0 ? rest : rest.substring(0, question));
     url.options(question < 0 ? null : rest.substring(question + 1));
     return url.endpoint();
+  }
+
+  /** Takes an option from kine's flags. */
+  private void flag(String name, String value) {
+    if (name.equals(ServerDatabase.CONNECTIONS_MAX)) {
+      option(name, value);
+    } else {
+      tls.flag(name, value);
+    }
   }
 
   private void options(@Nullable String query) {
@@ -162,6 +172,7 @@ final class MysqlUrl {
           properties.put(name, value);
         }
       }
+      case ServerDatabase.CONNECTIONS_MAX -> properties.put(name, setting.connections());
       case PasswordFile.OPTION -> properties.put(name, value);
       case "application_name" -> properties.put("connectionAttributes", "program_name:" + value);
       case MysqlVariables.OPTION -> variables.add(value);

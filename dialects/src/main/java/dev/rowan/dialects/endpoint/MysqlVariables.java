@@ -34,7 +34,7 @@ final class MysqlVariables {
           String.join(
               "|",
               "sql_(mode|log_bin|select_limit|safe_updates|big_selects|auto_is_null)",
-              "autocommit|completion_type|(transaction|tx)_isolation|max_join_size",
+              "autocommit|completion_type|(transaction|tx)_isolation|max_join_size|max_sort_length",
               "(unique|foreign_key|check_constraint)_checks",
               "(innodb_)?lock_wait_timeout|(wait|net_read|net_write)_timeout",
               "information_schema_stats_expiry|innodb_(strict_mode|flush_log_at_trx_commit)",

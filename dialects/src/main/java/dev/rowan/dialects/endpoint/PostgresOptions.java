@@ -3,6 +3,7 @@ package dev.rowan.dialects.endpoint;
 import dev.rowan.dialects.postgres.PassFile;
 import dev.rowan.dialects.postgres.PostgresSockets;
 import dev.rowan.dialects.server.PasswordFile;
+import dev.rowan.dialects.server.ServerDatabase;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,6 +136,7 @@ final class PostgresOptions {
           properties.put("loadBalanceHosts", Boolean.toString(value.equals("random")));
       case "target_session_attrs" -> properties.put("targetServerType", serverType(setting));
       case "pooler" -> properties.put(name, setting.oneOf(List.of("true", "false")));
+      case ServerDatabase.CONNECTIONS_MAX -> properties.put(name, setting.connections());
       case "client_encoding" -> checkEncoding(setting);
       case "connect_timeout" -> properties.put("connectTimeout", seconds(setting));
       case "min_protocol_version" -> {

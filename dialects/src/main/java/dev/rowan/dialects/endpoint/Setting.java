@@ -1,5 +1,6 @@
 package dev.rowan.dialects.endpoint;
 
+import dev.rowan.dialects.server.ServerDatabase;
 import java.util.List;
 
 /**
@@ -16,6 +17,14 @@ record Setting(String value, String origin, boolean inherited) {
   /** An error that begins with the origin and the value. Not for passwords. */
   IllegalArgumentException rejected(String reason) {
     return new IllegalArgumentException(origin + "=" + value + " " + reason);
+  }
+
+  /** A limit of connections. */
+  String connections() {
+    if (!value.matches("[0-9]{1,9}") || Integer.parseInt(value) < ServerDatabase.CONNECTIONS_MIN) {
+      throw rejected("must be a number of at least " + ServerDatabase.CONNECTIONS_MIN);
+    }
+    return value;
   }
 
   /** Returns the value if it is one of these. */

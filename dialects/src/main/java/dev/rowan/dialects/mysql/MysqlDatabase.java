@@ -28,11 +28,16 @@ public final class MysqlDatabase extends ServerDatabase {
   static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
   /**
-   * Settings of every session, whatever the server's defaults are. Values that are too long or
-   * missing are errors, and a statement doesn't wait for locks longer than a request does.
+   * Settings of every session, whatever the server's defaults are. Results are whole, values that
+   * are too long or missing are errors, and a statement doesn't wait for locks longer than a
+   * request does.
    */
   private static final String SESSION =
       "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',"
+          + " SESSION sql_select_limit = 18446744073709551615, SESSION sql_big_selects = 1,"
+          + " SESSION sql_safe_updates = 0, SESSION sql_auto_is_null = 0,"
+          + " SESSION completion_type = 'NO_CHAIN', SESSION autocommit = 1,"
+          + " SESSION unique_checks = 1, SESSION max_sort_length = 1024,"
           + " SESSION innodb_lock_wait_timeout = 4, SESSION lock_wait_timeout = 4,"
           + (" SESSION wait_timeout = " + SILENCE_MAX.toSeconds())
           + (", SESSION net_read_timeout = " + SILENCE_MAX.toSeconds())
@@ -55,6 +60,8 @@ public final class MysqlDatabase extends ServerDatabase {
           "connectTimeout", "5000",
           "socketTimeout", Long.toString(SLOW_ANSWER_MAX.toMillis()),
           "tcpKeepAlive", "true",
+          // As kine's driver does. Only verified TLS protects a password from an active attacker.
+          "allowPublicKeyRetrieval", "true",
           "connectionAttributes", "program_name:rowan");
 
   /** Options that the endpoint can't change. */
@@ -80,6 +87,7 @@ public final class MysqlDatabase extends ServerDatabase {
 
   private long packetBytesMax;
   private boolean analyzesOnline;
+  private boolean mariaDb;
 
   /**
    * @param hosts as in {@code h1:3306,h2}
@@ -89,7 +97,8 @@ public final class MysqlDatabase extends ServerDatabase {
     super(
         "mysql://" + hosts + "/" + database,
         new MysqlErrors(),
-        "the rights CREATE, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE on the database");
+        "the rights CREATE, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE on the database",
+        properties);
     this.database = database;
     this.source = new MysqlSource(hosts, database, all(properties));
     this.ownAnswerMax = properties.containsKey("socketTimeout");
@@ -100,6 +109,7 @@ public final class MysqlDatabase extends ServerDatabase {
     all.putAll(DEFAULTS);
     all.putAll(properties);
     all.putAll(REQUIRED);
+    all.remove(CONNECTIONS_MAX);
     return all;
   }
 
@@ -118,6 +128,11 @@ public final class MysqlDatabase extends ServerDatabase {
   /** {@link MysqlServer#analyzesOnline}, once the database is open. */
   boolean analyzesOnline() {
     return analyzesOnline;
+  }
+
+  /** {@link MysqlServer#isMariaDb}, once the database is open. */
+  boolean isMariaDb() {
+    return mariaDb;
   }
 
   @Override
@@ -164,6 +179,7 @@ public final class MysqlDatabase extends ServerDatabase {
     server.check(name());
     packetBytesMax = server.packetBytesMax();
     analyzesOnline = server.analyzesOnline();
+    mariaDb = server.isMariaDb();
   }
 
   @Override
@@ -183,6 +199,13 @@ public final class MysqlDatabase extends ServerDatabase {
   @Override
   public DataSource source() {
     return source;
+  }
+
+  @Override
+  protected void prepareLongWork(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(LONG_SESSION);
+    }
   }
 
   @Override

@@ -1,11 +1,11 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.HistoryWrites;
+import dev.rowan.dialects.server.ServerFilling;
 import dev.rowan.dialects.server.ServerLog;
 import dev.rowan.dialects.server.ServerReads;
 import dev.rowan.dialects.server.Verdict;
@@ -57,7 +57,7 @@ final class MysqlLog extends ServerLog {
   }
 
   @Override
-  protected Filling fill(Connection connection, Head fresh) throws SQLException {
+  protected ServerFilling fill(Connection connection, Head fresh) throws SQLException {
     return new MysqlFilling(connection, fresh, database);
   }
 

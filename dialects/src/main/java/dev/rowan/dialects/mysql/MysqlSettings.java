@@ -66,7 +66,7 @@ record MysqlSettings(Map<String, String> variables) {
   void makeConsistent(Connection connection) throws SQLException {
     // Set it on a single server too, because others may join while the connection lasts.
     if (isOn(variables.get("wsrep_on"))) {
-      set(connection, "wsrep_sync_wait = 1");
+      set(connection, "wsrep_sync_wait = 1, SESSION wsrep_dirty_reads = 0");
     }
     // The other values are at least as strict.
     if ("EVENTUAL".equalsIgnoreCase(variables.get("group_replication_consistency"))) {

@@ -151,8 +151,6 @@ final class MysqlSource extends ServerSource {
     if (socket) {
       all.put("socketFactory", MysqlSockets.class.getName());
       all.put(MysqlSockets.PATH, host);
-      // Nobody can replace the server's key on its way through a unix socket.
-      all.putIfAbsent("allowPublicKeyRetrieval", "true");
     }
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
     String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;
@@ -180,6 +178,11 @@ final class MysqlSource extends ServerSource {
           message
               + " (the endpoint's allowNativePasswords, allowCleartextPasswords or restrictedAuth"
               + " forbids it)");
+    }
+    if (message.contains("RSA public key is not available")) {
+      return new SQLException(
+          "without TLS, this user's password needs the server's key: use TLS, or remove"
+              + " allowPublicKeyRetrieval=false from the endpoint");
     }
     if (message.contains("ssl not enabled in the server")) {
       return new SQLException(

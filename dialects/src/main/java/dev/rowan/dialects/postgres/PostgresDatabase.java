@@ -36,6 +36,9 @@ public final class PostgresDatabase extends ServerDatabase {
   /** The endpoint's option that says whether there is a pooler: true or false. */
   static final String POOLER = "pooler";
 
+  /** With a lower limit of connections, requests need them all, and the instance polls. */
+  private static final int CONNECTIONS_TO_LISTEN = 4;
+
   /** Exists on every server. Rowan connects to it to create its own database. */
   private static final String MAINTENANCE_DATABASE = "postgres";
 
@@ -105,7 +108,8 @@ public final class PostgresDatabase extends ServerDatabase {
     super(
         "postgres://" + hosts + "/" + database,
         new PostgresErrors(),
-        "the right CREATE on the schema");
+        "the right CREATE on the schema",
+        properties);
     this.hosts =
         new PostgresHosts(
             hosts, Boolean.parseBoolean(properties.get(PGProperty.LOAD_BALANCE_HOSTS.getName())));
@@ -123,9 +127,26 @@ public final class PostgresDatabase extends ServerDatabase {
               "connected through a pooler: Rowan prepares no statements and polls for changes. If"
                   + " there is no pooler, add pooler=false to the endpoint");
     }
-    PostgresListener listener = new PostgresListener(source(), schema().channel(), pooled);
+    PostgresListener listener = new PostgresListener(source(), schema().channel(), !listens());
     return new PostgresLog(
         this, new PostgresConnections(this, pool, listener::connectAgain), listener);
+  }
+
+  private boolean listens() {
+    return !pooled && connectionsMax() >= CONNECTIONS_TO_LISTEN;
+  }
+
+  @Override
+  protected int poolMax() {
+    return connectionsMax() - (listens() ? 1 : 0);
+  }
+
+  @Override
+  protected void prepareLongWork(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      // A pooler would pass a setting to other clients. The query still tests the connection.
+      PostgresSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
+    }
   }
 
   /** The schema that holds the tables, once they are found. */
@@ -239,6 +260,18 @@ public final class PostgresDatabase extends ServerDatabase {
     String named = namedSchema();
     schema =
         named == null ? PostgresSchema.find(connection, searchPath()) : new PostgresSchema(named);
+    if (!namesSchema()) {
+      schema.checkNoStoreElsewhere(connection);
+    }
+  }
+
+  /** Whether the endpoint alone decides the schema, whoever the user is. */
+  private boolean namesSchema() {
+    String options = properties.getOrDefault(PGProperty.OPTIONS.getName(), "");
+    String path = searchPath();
+    return path == null
+        ? options.matches("(?is).*search[_-]path.*") && !options.contains("$user")
+        : !path.contains("$user");
   }
 
   /** The endpoint's search path; null if it has none. */
@@ -310,6 +343,7 @@ public final class PostgresDatabase extends ServerDatabase {
     }
     all.putAll(properties);
     all.remove(POOLER);
+    all.remove(CONNECTIONS_MAX);
     // A pooler rejects a search path at the login. Statements name the schema instead.
     all.remove(PGProperty.CURRENT_SCHEMA.getName());
     all.putIfAbsent(PGProperty.LOGIN_TIMEOUT.getName(), loginSeconds(all));

@@ -39,7 +39,7 @@ final class PostgresListener implements AutoCloseable {
 
   private final DataSource source;
   private final String channel;
-  private final boolean pooled;
+  private final boolean polls;
   private final long sender = new SecureRandom().nextLong(1, Long.MAX_VALUE);
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition closing = lock.newCondition();
@@ -50,21 +50,21 @@ final class PostgresListener implements AutoCloseable {
   private volatile boolean served;
 
   /**
-   * @param pooled whether there is a pooler. It may give the server's connection that listens to
-   *     any client, so the listener doesn't connect
+   * @param polls whether the listener must not connect: a pooler may give the listening connection
+   *     to any client, or no connection is left
    */
-  PostgresListener(DataSource source, String channel, boolean pooled) {
+  PostgresListener(DataSource source, String channel, boolean polls) {
     this.source = source;
     this.channel = channel;
-    this.pooled = pooled;
+    this.polls = polls;
   }
 
   /**
-   * Whether other instances may be listening: this one could listen at least once, or only a pooler
-   * prevents it.
+   * Whether other instances may be listening: this one could listen at least once, or it polls by
+   * choice.
    */
   boolean notifies() {
-    return pooled || served;
+    return polls || served;
   }
 
   /** Identifies this instance in its notifications, which it ignores itself. */
@@ -142,7 +142,7 @@ final class PostgresListener implements AutoCloseable {
     lock.lock();
     try {
       long now = System.nanoTime();
-      if (pooled || closed || connection != null || now - triedNanos < RETRY_AFTER.toNanos()) {
+      if (polls || closed || connection != null || now - triedNanos < RETRY_AFTER.toNanos()) {
         return connection;
       }
       triedNanos = now;

@@ -1,10 +1,11 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.server.AppendTime;
+import dev.rowan.dialects.server.ServerFilling;
 import dev.rowan.dialects.server.ServerLog;
 import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
@@ -49,7 +50,7 @@ final class PostgresLog extends ServerLog {
   }
 
   @Override
-  protected Filling fill(Connection connection, Head fresh) throws SQLException {
+  protected ServerFilling fill(Connection connection, Head fresh) throws SQLException {
     return new PostgresFilling(connection, fresh, database);
   }
 
@@ -75,6 +76,9 @@ final class PostgresLog extends ServerLog {
 
   @Override
   protected boolean insert(Connection connection, Batch batch, String doing) throws LogException {
+    if (AppendTime.isLarge(batch)) {
+      beginWithoutLimits(connection, doing);
+    }
     try {
       return PostgresAppend.append(connection, schema, batch, storesTime(batch));
     } catch (SQLException e) {
@@ -82,7 +86,17 @@ final class PostgresLog extends ServerLog {
     }
   }
 
-  /** Only an append in a turn has a transaction. The retry runs without the turn. */
+  /** The append ends this transaction. */
+  private void beginWithoutLimits(Connection connection, String doing) throws LogException {
+    try (Statement statement = connection.createStatement()) {
+      connection.setAutoCommit(false);
+      statement.execute(PostgresDatabase.NO_LIMITS_IN_TRANSACTION);
+    } catch (SQLException e) {
+      throw database.errors().translate(e, doing);
+    }
+  }
+
+  /** Only a large append, or one in a turn, has a transaction. The retry runs without the turn. */
   @Override
   protected void rollBack(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {

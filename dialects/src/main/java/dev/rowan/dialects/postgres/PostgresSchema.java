@@ -41,6 +41,18 @@ final class PostgresSchema {
         current_schema())
       """;
 
+  /** The schemas with a store, unless the one that was found has one. Needs no rights on them. */
+  private static final String ELSEWHERE =
+      """
+      WITH stores AS (
+        SELECT n.nspname FROM pg_catalog.pg_namespace n
+        JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = 'store'
+        WHERE 3 = (SELECT count(*) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid
+          AND attname IN ('schema_version', 'cluster_id', 'forgotten_position')))
+      SELECT string_agg(nspname, ', ' ORDER BY nspname) FROM stores
+      WHERE NOT EXISTS (SELECT FROM stores WHERE nspname = ?)
+      """;
+
   private final String name;
   private final Sql sql;
 
@@ -96,6 +108,23 @@ final class PostgresSchema {
     } finally {
       connection.rollback();
       connection.setAutoCommit(true);
+    }
+  }
+
+  /** Fails if this schema has no store and another one has: the user's search path has changed. */
+  void checkNoStoreElsewhere(Connection connection) throws SQLException {
+    try (PreparedStatement select = connection.prepareStatement(ELSEWHERE)) {
+      select.setString(1, name);
+      try (ResultSet result = select.executeQuery()) {
+        String others = result.next() ? result.getString(1) : null;
+        if (others != null) {
+          throw new SQLException(
+              ("this user's search_path leads to the schema %1$s, which has no store, but %2$s has one."
+                      + " Name the right schema in the endpoint, with currentSchema=NAME."
+                      + " currentSchema=%1$s begins an empty store")
+                  .formatted(name, others));
+        }
+      }
     }
   }
 

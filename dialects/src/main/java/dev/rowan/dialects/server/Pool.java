@@ -7,10 +7,7 @@ import javax.sql.DataSource;
 
 /** Opens an instance's pool of connections. */
 final class Pool {
-  /**
-   * Up to two connections append, two answer reads, two read the head. Long calls have connections
-   * of their own.
-   */
+  /** Up to two connections append, two answer reads, two read the head. Each long call adds one. */
   static final int CONNECTIONS = 5;
 
   /** Two threads read the history, if the store has one. */
@@ -37,11 +34,13 @@ final class Pool {
   private Pool() {}
 
   /** Doesn't connect yet. */
-  static HikariDataSource open(DataSource source) {
+  static HikariDataSource open(DataSource source, int connectionsMax) {
     HikariConfig config = new HikariConfig();
     config.setPoolName("rowan-database");
     config.setDataSource(source);
-    config.setMaximumPoolSize(CONNECTIONS);
+    config.setMaximumPoolSize(Math.min(CONNECTIONS, connectionsMax));
+    // Connections that nobody needs would count towards the limits of the server or its pooler.
+    config.setMinimumIdle(0);
     config.setConnectionTimeout(CONNECTION_WAIT.toMillis());
     config.setValidationTimeout(TEST_MAX.toMillis());
     config.setKeepaliveTime(KEEPALIVE.toMillis());

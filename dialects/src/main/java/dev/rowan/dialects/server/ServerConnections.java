@@ -4,14 +4,18 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one instance: a small pool for requests, and a connection of its own for each
- * long call. Any thread.
+ * The connections of one instance: a small pool. A long call takes one of its connections for good,
+ * and the pool grows by one meanwhile. So a long call gets an idle connection if the server allows
+ * no more. Any thread.
  */
 public abstract class ServerConnections implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnections.class);
@@ -24,9 +28,16 @@ public abstract class ServerConnections implements AutoCloseable {
 
   private volatile boolean interrupted;
 
+  /** Long calls leave one connection to requests. */
+  private final Semaphore longCallsLeft;
+
+  /** The pool's size without a limit. Guarded by this object. */
+  private int wanted = Pool.CONNECTIONS;
+
   protected ServerConnections(ServerDatabase database, HikariDataSource pool) {
     this.database = database;
     this.pool = pool;
+    longCallsLeft = new Semaphore(database.poolMax() - 1, true);
   }
 
   /** What is done with a connection. */
@@ -94,18 +105,31 @@ public abstract class ServerConnections implements AutoCloseable {
     return call(
         doing,
         connection -> {
-          // Another limit is the endpoint's own. The pool resets it.
-          if (connection.getNetworkTimeout() == ServerDatabase.ANSWER_MAX.toMillis()) {
-            connection.setNetworkTimeout(
-                Runnable::run, (int) ServerDatabase.SLOW_ANSWER_MAX.toMillis());
-          }
+          waitLonger(connection);
           return call.with(connection);
         });
   }
 
+  private static void waitLonger(Connection connection) throws SQLException {
+    // Another limit is the endpoint's own. The pool resets it.
+    if (connection.getNetworkTimeout() == ServerDatabase.ANSWER_MAX.toMillis()) {
+      connection.setNetworkTimeout(Runnable::run, (int) ServerDatabase.SLOW_ANSWER_MAX.toMillis());
+    }
+  }
+
   /** Lets the pool grow, so that slow reads of the history take no connection from requests. */
   final void addForHistory() {
-    pool.setMaximumPoolSize(Pool.CONNECTIONS + Pool.HISTORY_CONNECTIONS);
+    grow(Pool.HISTORY_CONNECTIONS);
+  }
+
+  private synchronized void grow(int connections) {
+    wanted += connections;
+    pool.setMaximumPoolSize(Math.min(wanted, database.poolMax()));
+  }
+
+  /** Closes the idle connections, before work that connects by itself. */
+  final void closeIdle() {
+    pool.getHikariPoolMXBean().softEvictConnections();
   }
 
   /** Makes a call that {@link #interrupt} ends, on a connection of its own. */
@@ -119,18 +143,63 @@ public abstract class ServerConnections implements AutoCloseable {
       return translated(connection, doing, call);
     } finally {
       longCalls.remove(connection);
-      close(connection);
+      release(connection);
     }
   }
 
-  /** Makes a connection for long work. The caller closes it. */
+  /** Takes a connection for long work. The caller passes it to {@link #release}. */
   final Connection connect(String doing) throws LogException {
     checkOpen();
+    awaitLongCalls(doing);
+    grow(1);
     try {
-      return database.source().getConnection();
-    } catch (SQLException e) {
-      throw translate(e, doing);
+      return prepared(doing);
+    } catch (LogException | RuntimeException e) {
+      endLongCall();
+      throw e;
     }
+  }
+
+  private void awaitLongCalls(String doing) throws LogException {
+    try {
+      if (!longCallsLeft.tryAcquire(ServerDatabase.SLOW_ANSWER_MAX.toSeconds(), TimeUnit.SECONDS)) {
+        throw translate(
+            new SQLTransientException(
+                "other long work uses all connections; raise " + ServerDatabase.CONNECTIONS_MAX),
+            doing);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw translate(new SQLException("interrupted", e), doing);
+    }
+  }
+
+  /** Skips the pool's connections that the server has closed. */
+  private Connection prepared(String doing) throws LogException {
+    for (int idle = pool.getHikariPoolMXBean().getIdleConnections(); ; idle--) {
+      Connection connection = take(doing);
+      try {
+        waitLonger(connection);
+        database.prepareLongWork(connection);
+        return connection;
+      } catch (SQLException e) {
+        pool.evictConnection(connection);
+        if (idle <= 0 || interrupted) {
+          throw translate(e, doing);
+        }
+      }
+    }
+  }
+
+  /** Closes the connection of long work, after which the server rolls back what isn't committed. */
+  final void release(Connection connection) {
+    pool.evictConnection(connection);
+    endLongCall();
+  }
+
+  private void endLongCall() {
+    grow(-1);
+    longCallsLeft.release();
   }
 
   /** Ends all long calls, also those that begin later. */
@@ -154,8 +223,8 @@ public abstract class ServerConnections implements AutoCloseable {
     }
   }
 
-  /** Closes a connection, or gives it back to the pool. A failure undoes nothing. */
-  static void close(Connection connection) {
+  /** Gives a connection back to the pool. A failure undoes nothing. */
+  private static void close(Connection connection) {
     try {
       connection.close();
     } catch (SQLException e) {

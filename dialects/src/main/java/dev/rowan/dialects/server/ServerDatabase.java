@@ -10,6 +10,7 @@ import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.FlywayException;
 import org.slf4j.Logger;
@@ -26,6 +27,12 @@ public abstract class ServerDatabase {
   /** The same limit for calls that may keep the server busy. */
   public static final Duration SLOW_ANSWER_MAX = Duration.ofSeconds(30);
 
+  /** The endpoint's option for the most connections of one instance. The name is pgx's. */
+  public static final String CONNECTIONS_MAX = "pool_max_conns";
+
+  /** Flyway needs two connections, and so does an import from kine. */
+  public static final int CONNECTIONS_MIN = 2;
+
   private static final int MIGRATION_ATTEMPTS = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerDatabase.class);
@@ -33,7 +40,11 @@ public abstract class ServerDatabase {
   private final String name;
   private final ServerErrors errors;
   private final String rights;
+  private final int connectionsMax;
   private boolean hasHistory;
+
+  /** The version of the tables when they were last examined. */
+  private int version;
 
   /** Whether the store names a history whose tables aren't all Rowan's. */
   private volatile boolean historyRejected;
@@ -41,8 +52,12 @@ public abstract class ServerDatabase {
   /**
    * @param name the endpoint as messages name it: without user and password
    * @param rights what a user needs to create the tables, as in "the right CREATE"
+   * @param options of the endpoint
    */
-  protected ServerDatabase(String name, ServerErrors errors, String rights) {
+  protected ServerDatabase(
+      String name, ServerErrors errors, String rights, Map<String, String> options) {
+    String limit = options.get(CONNECTIONS_MAX);
+    this.connectionsMax = limit == null ? Integer.MAX_VALUE : Integer.parseInt(limit);
     this.name = name;
     this.errors = errors;
     this.rights = rights;
@@ -65,7 +80,20 @@ public abstract class ServerDatabase {
     return sql();
   }
 
-  /** Makes connections for long work. The caller closes them. */
+  /** The most connections that this instance may have open. */
+  protected final int connectionsMax() {
+    return connectionsMax;
+  }
+
+  /** The most connections of the pool. */
+  protected int poolMax() {
+    return connectionsMax;
+  }
+
+  /** Removes the server's time limits from a connection of the pool. */
+  protected abstract void prepareLongWork(Connection connection) throws SQLException;
+
+  /** Makes connections without time limits, outside the pool. The caller closes them. */
   public abstract DataSource source();
 
   /** Makes the pool's connections, on which calls fail after {@link #ANSWER_MAX}. */
@@ -121,10 +149,11 @@ public abstract class ServerDatabase {
   protected final HikariDataSource open() throws LogException {
     try {
       connectOrCreate();
+      migrateTo(Schema.LOG);
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);
     }
-    return Pool.open(requestSource());
+    return Pool.open(requestSource(), poolMax());
   }
 
   private void connectOrCreate() throws SQLException, LogException {
@@ -142,16 +171,26 @@ public abstract class ServerDatabase {
   private void prepare(Connection connection) throws SQLException, LogException {
     check(connection);
     findTables(connection);
-    hasHistory = migrate(connection, Schema.LOG) >= Schema.HISTORY && ownsHistory(connection);
+    examine(connection, Schema.LOG);
   }
 
-  /** Migrates if the names are free or Rowan's. Returns the store's version. */
-  private int migrate(Connection connection, int wanted) throws SQLException, LogException {
-    for (int attempt = 1; ; attempt++) {
-      int version = Ownership.examine(this, connection, wanted).check();
-      if (!Schema.behind(version, wanted, name)) {
-        return version;
-      }
+  /** Reads the store's version, and fails unless the names are free or Rowan's. */
+  private void examine(Connection connection, int wanted) throws SQLException, LogException {
+    version = Ownership.examine(this, connection, wanted).check();
+    if (wanted == Schema.LOG && !Schema.behind(version, wanted, name)) {
+      hasHistory = version >= Schema.HISTORY && ownsHistory(connection);
+    }
+  }
+
+  private void examine(int wanted) throws SQLException, LogException {
+    try (Connection connection = openingSource().getConnection()) {
+      examine(connection, wanted);
+    }
+  }
+
+  /** Holds no connection while Flyway runs, because Flyway may need all that the user may have. */
+  private void migrateTo(int wanted) throws SQLException, LogException {
+    for (int attempt = 1; Schema.behind(version, wanted, name); attempt++) {
       if (attempt > MIGRATION_ATTEMPTS) {
         throw new LogException.Corrupt(
             ("%s: the table %s records migration %d, but the table store doesn't. Restore all of"
@@ -160,6 +199,7 @@ public abstract class ServerDatabase {
             null);
       }
       migrate(wanted, attempt);
+      examine(wanted);
     }
   }
 
@@ -203,8 +243,9 @@ public abstract class ServerDatabase {
 
   /** Creates the history's tables if they are missing. */
   final void addHistory() throws LogException {
-    try (Connection connection = openingSource().getConnection()) {
-      int _ = migrate(connection, Schema.HISTORY);
+    try {
+      examine(Schema.HISTORY);
+      migrateTo(Schema.HISTORY);
       historyRejected = false;
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);

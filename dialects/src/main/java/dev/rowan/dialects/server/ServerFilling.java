@@ -17,6 +17,7 @@ public abstract class ServerFilling implements Filling {
   protected final long position;
 
   private final long clusterId;
+  private Runnable release = () -> {};
 
   protected ServerFilling(Connection connection, Head fresh) {
     this.connection = connection;
@@ -40,9 +41,15 @@ public abstract class ServerFilling implements Filling {
     return new LogException.Conflict("an instance of Rowan began to serve it meanwhile");
   }
 
-  /** Closes the connection, after which the server rolls back what isn't committed. */
+  /** Sets what closes the connection. The server then rolls back what isn't committed. */
+  final Filling closing(Runnable closesConnection) {
+    release = closesConnection;
+    return this;
+  }
+
   @Override
   public final void close() {
-    ServerConnections.close(connection);
+    release.run();
+    release = () -> {};
   }
 }

@@ -48,6 +48,7 @@ public abstract class ServerLog implements RevisionLog {
   private final ServerConnections connections;
   private final ServerReads reads;
   private final LazyWrites historyWrites;
+  private final AppendTime appendTime = new AppendTime();
 
   /** Null until the history is first used. Guarded by this log. */
   private @Nullable ServerHistory history;
@@ -119,18 +120,18 @@ public abstract class ServerLog implements RevisionLog {
     try {
       Head fresh = reads.head(connection).head();
       fresh.checkFresh();
-      return fill(connection, fresh);
+      return fill(connection, fresh).closing(() -> connections.release(connection));
     } catch (SQLException e) {
-      ServerConnections.close(connection);
+      connections.release(connection);
       throw database.errors().translate(e, "filling " + database.name());
     } catch (LogException e) {
-      ServerConnections.close(connection);
+      connections.release(connection);
       throw e;
     }
   }
 
-  /** Begins the transaction of a filling, which closes the connection in the end. */
-  protected abstract Filling fill(Connection connection, Head fresh) throws SQLException;
+  /** Begins the transaction of a filling. */
+  protected abstract ServerFilling fill(Connection connection, Head fresh) throws SQLException;
 
   /**
    * Appends a batch.
@@ -139,7 +140,9 @@ public abstract class ServerLog implements RevisionLog {
    */
   protected final @Nullable Verdict tryToAppend(Connection connection, Batch batch)
       throws LogException {
-    if (appended(connection, batch)) {
+    if (AppendTime.isLarge(batch)
+        ? appendedLarge(connection, batch)
+        : appended(connection, batch)) {
       return null;
     }
     try {
@@ -148,6 +151,22 @@ public abstract class ServerLog implements RevisionLog {
       // An earlier attempt may have appended the batch. The next one will find out.
       throw new LogException.UnknownOutcome(
           "reading the head of " + database.name() + ": " + e.getMessage(), e);
+    }
+  }
+
+  private boolean appendedLarge(Connection connection, Batch batch) throws LogException {
+    try {
+      // The pool resets it.
+      connection.setNetworkTimeout(
+          Runnable::run, appendTime.limitMillis(batch, connection.getNetworkTimeout()));
+      boolean appended = appended(connection, batch);
+      appendTime.answered();
+      return appended;
+    } catch (SQLException e) {
+      throw database.errors().translate(e, "appending to " + database.name());
+    } catch (LogException e) {
+      appendTime.failed(batch, e);
+      throw e;
     }
   }
 
@@ -264,6 +283,7 @@ public abstract class ServerLog implements RevisionLog {
   @Override
   public final History keepHistory(List<ByteString> without) throws LogException {
     connections.checkOpen();
+    connections.closeIdle();
     database.addHistory();
     connections.call(
         "settling the history of",

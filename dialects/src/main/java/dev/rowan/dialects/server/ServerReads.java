@@ -109,8 +109,10 @@ public abstract class ServerReads {
   final Head load(Connection connection, LoadVisitor visitor) throws SQLException, LogException {
     beginSnapshot(connection);
     Snapshot snapshot = head(connection);
+    CountedRows counted = new CountedRows(connection, database.sql());
     new LogReads(connection, database.sql())
-        .load(snapshot.head(), snapshot.prunedRevision(), visitor, () -> {});
+        .load(snapshot.head(), snapshot.prunedRevision(), counted.counting(visitor), () -> {});
+    counted.checkThrough(Long.MAX_VALUE);
     endSnapshot(connection);
     return snapshot.head();
   }
@@ -127,11 +129,14 @@ public abstract class ServerReads {
     check.accept(head);
     if (visitor.head(head)) {
       Sql sql = database.sql();
-      new LogReads(connection, sql).liveMeta(visitor::meta);
+      CountedRows counted = new CountedRows(connection, sql);
+      ScanVisitor counting = counted.counting(visitor);
+      new LogReads(connection, sql).liveMeta(counting::meta);
       try (PreparedStatement lengths = sql.prepare(connection, Rendered.LENGTHS_BETWEEN);
           PreparedStatement rows = sql.prepare(connection, Rendered.ROWS_BETWEEN)) {
-        new PagedScan(lengths, rows, visitor).run(throughId);
+        new PagedScan(lengths, rows, counting).run(throughId);
       }
+      counted.checkThrough(throughId);
     }
     endSnapshot(connection);
   }
@@ -142,6 +147,7 @@ public abstract class ServerReads {
     beginSnapshot(connection);
     ChangesPage page = head(connection, known.position()).pageAfter(known, rowsMax);
     Changes changes = new LogReads(connection, database.sql()).changes(known, page);
+    new CountedRows(connection, database.sql()).check(known, changes);
     endSnapshot(connection);
     return changes;
   }

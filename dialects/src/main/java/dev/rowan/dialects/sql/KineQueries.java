@@ -5,12 +5,16 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.max;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectCount;
 import static org.jooq.impl.DSL.table;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.function.LongConsumer;
 import org.jooq.Field;
 import org.jooq.Query;
+import org.jooq.Select;
 import org.jooq.Table;
 
 /** The queries of kine's table, which has no migration here. Loads jOOQ. */
@@ -40,21 +44,36 @@ public final class KineQueries {
     return queries.number(connection, select(max(ID)).from(KINE));
   }
 
-  /** Selects id, name, created, create_revision, lease and value of each live key's newest row. */
-  public String liveRows() {
-    Table<?> newest = select(max(ID).as("id")).from(KINE).groupBy(NAME).asTable("newest");
-    return queries.inlined(
+  /** Passes the id of each key's newest row, in any order. The database sorts no values for it. */
+  public void newestIds(Connection connection, LongConsumer ids) throws SQLException {
+    queries.fetch(connection, newestOfEach(), row -> ids.accept(row.getLong(1)));
+  }
+
+  /** Counts the ids of {@link #newestIds}. */
+  public long keys(Connection connection) throws SQLException {
+    return queries.number(connection, selectCount().from(newestOfEach().asTable("newest")));
+  }
+
+  private static Select<?> newestOfEach() {
+    return select(max(ID).as("id")).from(KINE).groupBy(NAME);
+  }
+
+  /** Selects id, name, created, create_revision, lease, value and deleted, in the order of ids. */
+  public void rows(Connection connection, List<Long> ids, Queries.RowReader reader)
+      throws SQLException {
+    queries.fetch(
+        connection,
         select(
                 ID,
                 NAME,
                 column("created"),
                 column("create_revision"),
                 column("lease"),
-                column("value"))
+                column("value"),
+                DELETED)
             .from(KINE)
-            .join(newest)
-            .on(ID.eq(field(name("newest", "id"), Long.class)))
-            .where(DELETED.eq(0L), NAME.notIn("compact_rev_key", "compact_rev_key_apiserver"))
-            .orderBy(ID));
+            .where(ID.in(ids))
+            .orderBy(ID),
+        reader);
   }
 }

@@ -20,6 +20,15 @@ public enum Rendered {
   ROWS_BETWEEN,
   /** Selects id and size of {@link #LOAD_ROWS} rows after one id and up to another. */
   LENGTHS_BETWEEN,
+  /** Counts the rows after one id and up to another. */
+  COUNT_BETWEEN,
+
+  /** Counts the rows of {@link #LIVE_META}. */
+  COUNT_LIVE_META,
+
+  /** Counts the rows of {@link #META_AFTER}. */
+  COUNT_META_AFTER,
+
   /** Selects rows with the lengths of their values. A list of ids replaces the only parameter. */
   BARE_ROWS,
 
@@ -31,7 +40,7 @@ public enum Rendered {
   SCHEMA_VERSION,
   /** Inserts or renews an instance: id, member id, name, client URLs, and the URLs again. */
   ANNOUNCE,
-  /** Deletes instances that were last seen a day ago. */
+  /** Deletes instances that were last seen a day ago, or in the future: the clock was set back. */
   FORGET_INSTANCES,
   /** Selects the live instances and the one with an id, in the order in which they joined. */
   LIVE_INSTANCES,

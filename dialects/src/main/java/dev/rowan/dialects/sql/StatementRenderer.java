@@ -12,9 +12,11 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.localDateTimeAdd;
 import static org.jooq.impl.DSL.localDateTimeSub;
 import static org.jooq.impl.DSL.max;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectCount;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.val;
 
@@ -92,8 +94,7 @@ public final class StatementRenderer {
     return switch (statement) {
       case LIVE_META ->
           meta()
-              // A member's note has position 0, and belongs to its file.
-              .where(META.BLOB.isNotNull(), META.POSITION.gt(inline(0L)))
+              .where(liveMeta())
               .orderBy(
                   dialect == Sql.Dialect.POSTGRES ? META.BUCKET.collate("C") : META.BUCKET,
                   META.ID);
@@ -109,6 +110,9 @@ public final class StatementRenderer {
               .where(LOG.ID.gt(number()))
               .orderBy(LOG.ID)
               .limit(inline(Rendered.VALUE_ROWS));
+      case COUNT_BETWEEN -> selectCount().from(LOG).where(between(LOG.ID));
+      case COUNT_LIVE_META -> selectCount().from(META).where(liveMeta());
+      case COUNT_META_AFTER -> selectCount().from(META).where(META.POSITION.gt(number()));
       case ROWS_BETWEEN -> rows(LOG.VALUE).where(between(LOG.ID)).orderBy(LOG.ID);
       case LENGTHS_BETWEEN ->
           select(LOG.ID, Queries.bytes(LOG.KEY).plus(Queries.bytesOrZero(LOG.VALUE)))
@@ -136,7 +140,12 @@ public final class StatementRenderer {
               .set(Tables.INSTANCE.SEEN, now())
               .set(Tables.INSTANCE.CLIENT_URLS, val(""));
       case FORGET_INSTANCES ->
-          deleteFrom(Tables.INSTANCE).where(Tables.INSTANCE.SEEN.lt(ago(Duration.ofDays(1))));
+          deleteFrom(Tables.INSTANCE)
+              .where(
+                  Tables.INSTANCE.SEEN.notBetween(
+                      ago(Duration.ofDays(1)),
+                      localDateTimeAdd(
+                          now(), inline(Rendered.INSTANCE_LIVES.toSeconds()), DatePart.SECOND)));
       case LIVE_INSTANCES ->
           select(
                   Tables.INSTANCE.ID,
@@ -203,6 +212,11 @@ public final class StatementRenderer {
 
   private static Condition between(Field<Long> column) {
     return column.gt(number()).and(column.le(number()));
+  }
+
+  /** A member's note has position 0, and belongs to its file. */
+  private static Condition liveMeta() {
+    return META.BLOB.isNotNull().and(META.POSITION.gt(inline(0L)));
   }
 
   private static Condition small() {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * was killed, only the log has its last changes.
  */
 public final class EtcdFolder {
-  private static final Path STORE = Path.of("member", "snap", "db");
-  private static final Path LOG = Path.of("member", "wal");
+  static final Path STORE = Path.of("member", "snap", "db");
+  static final Path LOG = Path.of("member", "wal");
 
   /** The locks of all processes, on Linux. */
   private static final Path LOCKS = Path.of("/proc/locks");
@@ -79,7 +79,7 @@ public final class EtcdFolder {
   }
 
   /** The index of the last entry of the log that the store has. */
-  private static long applied(Path store) throws IOException {
+  static long applied(Path store) throws IOException {
     AtomicLong applied = new AtomicLong();
     try (BoltReader reader = BoltReader.open(store, Files.size(store))) {
       if (reader.has(EtcdBuckets.META)) {

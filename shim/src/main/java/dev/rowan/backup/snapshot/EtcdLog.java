@@ -68,7 +68,25 @@ final class EtcdLog {
   }
 
   private static long lastChange(FileChannel file) throws IOException {
-    long last = 0;
+    long[] last = {0};
+    var _ =
+        forEach(
+            file,
+            BEGINNING,
+            record -> {
+              last[0] = Math.max(last[0], change(CodedInputStream.newInstance(record)));
+              return true;
+            });
+    return last[0];
+  }
+
+  /** Takes the beginning of a record, and returns whether to continue. */
+  interface Visitor {
+    boolean record(ByteBuffer bytes) throws IOException;
+  }
+
+  /** Visits the records of a file, and returns false if the visitor stopped. */
+  static boolean forEach(FileChannel file, int bytesMax, Visitor visitor) throws IOException {
     long position = 0;
     while (position + Long.BYTES <= file.size()) {
       long length = read(file, position, Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).getLong();
@@ -79,11 +97,12 @@ final class EtcdLog {
       if (bytes == 0 || bytes > file.size() - position) {
         break;
       }
-      ByteBuffer beginning = read(file, position, (int) Math.min(BEGINNING, bytes));
-      last = Math.max(last, change(CodedInputStream.newInstance(beginning)));
+      if (!visitor.record(read(file, position, (int) Math.min(bytesMax, bytes)))) {
+        return false;
+      }
       position += bytes + padding;
     }
-    return last;
+    return true;
   }
 
   private static ByteBuffer read(FileChannel file, long position, int bytes) throws IOException {

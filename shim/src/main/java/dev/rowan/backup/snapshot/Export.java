@@ -56,7 +56,9 @@ public final class Export {
       HistoryImage image = at == null ? null : HistoryImage.of(log, at);
       KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
       Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
-      var content = new Content(log.head().clusterId(), log.size().bytesInUse(), view, scan);
+      var content =
+          new Content(
+              log.head().clusterId(), log.size().bytesInUse(), image == null ? view : null, scan);
       long bytes = write(content, file, row -> progress.at(row.revision(), view.revision()));
       long[] keys = {0};
       view.forEachAt(new byte[0], null, view.revision(), (_, _) -> ++keys[0] > 0);
@@ -77,7 +79,8 @@ public final class Export {
    * A store to export.
    *
    * @param bytes its approximate size
-   * @param view finds the rows that a compaction made unreadable; null to keep all rows
+   * @param view finds the rows that a compaction made unreadable, and missing ones; null to keep
+   *     all rows
    */
   public record Content(long clusterId, long bytes, @Nullable KeyIndexView view, Scan scan) {}
 

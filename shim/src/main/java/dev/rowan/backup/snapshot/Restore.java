@@ -57,6 +57,19 @@ public final class Restore {
         });
   }
 
+  /** Restores one member of a new quorum from the directory that etcdutl restored for it. */
+  public static RestoreReport restore(RestoredEtcd from, SeededMember target)
+      throws CommandException {
+    return restore(
+        new RestoreSource(from.folder(), false, 0),
+        Progress.IGNORED,
+        target.file().toString(),
+        _ -> {
+          RestoreTarget.checkNew(target);
+          return RestoreTarget.open(target, from.token());
+        });
+  }
+
   /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
   private interface Opening {
     RestoreTarget open(long bytes) throws IOException, LogException, CommandException;

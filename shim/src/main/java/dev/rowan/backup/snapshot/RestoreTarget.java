@@ -134,6 +134,10 @@ public final class RestoreTarget implements AutoCloseable {
       throws LogException, CommandException {
     batching.flush();
     Head head = filling.finish(revision, compactRevision, Math.max(0, compactRevision));
+    if (log != null) {
+      // The comparison may need its connection.
+      filling.close();
+    }
     KvHash hash = log == null ? null : compare(log, head);
     return new RestoreReport(name, head, given.rows(), given.meta(), hash);
   }

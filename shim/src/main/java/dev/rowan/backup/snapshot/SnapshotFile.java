@@ -6,6 +6,7 @@ import dev.rowan.backup.snapshot.bolt.BoltWriter;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
@@ -38,6 +39,8 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
   /** The newest revision if it is compacted and no row of it was written; otherwise 0. */
   private long revisionWithoutRow;
 
+  private ExpectedRows expected = ExpectedRows.NONE;
+
   /**
    * Creates a file.
    *
@@ -54,6 +57,9 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
   @Override
   public boolean head(Head head) {
     unchecked(() -> writeSettings(head));
+    if (view != null) {
+      expected = ExpectedRows.of(view, head);
+    }
     return true;
   }
 
@@ -100,6 +106,7 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
 
   @Override
   public void row(LogRow row) {
+    expected.row(row.id());
     if (!garbage(row)) {
       unchecked(() -> write(row));
     }
@@ -158,7 +165,8 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
    * Completes the file. A store that was restored with --bump-revision may have no row of its
    * newest revision. etcd then has an empty row, from which the next --bump-revision counts.
    */
-  void finish() throws IOException {
+  void finish() throws IOException, LogException {
+    expected.check();
     if (revisionWithoutRow > 0) {
       keys.put(new RevisionKey(revisionWithoutRow, 0, false).encode(), ByteString.EMPTY);
     }

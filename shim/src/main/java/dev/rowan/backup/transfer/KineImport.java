@@ -35,7 +35,7 @@ public final class KineImport {
    */
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
-    return read(from, to, progress, (table, openedNanos) -> {});
+    return read(from, to, progress, (revision, openedNanos) -> {});
   }
 
   /**
@@ -49,9 +49,9 @@ public final class KineImport {
         from,
         to,
         Progress.IGNORED,
-        (table, openedNanos) -> {
+        (revision, openedNanos) -> {
           pause(quiet.minusNanos(System.nanoTime() - openedNanos));
-          if (from.kineRevision() != table.revision()) {
+          if (revisionOf(from) != revision) {
             throw new CommandException(
                 "a kine still writes to " + from + ": stop it, and start Rowan again");
           }
@@ -74,26 +74,38 @@ public final class KineImport {
      *
      * @param openedNanos when the table was read first, in {@link System#nanoTime}
      */
-    void check(KineTable table, long openedNanos) throws LogException, CommandException;
+    void check(long revision, long openedNanos) throws LogException, CommandException;
   }
 
   private static RestoreReport read(
       Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck) throws CommandException {
-    try (KineTable table = from.openKine()) {
-      if (table.revision() < 1) {
+    try {
+      if (revisionOf(from) < 1) {
         throw new CommandException("kine's table in " + from + " is empty");
       }
-      return write(from, table, to, progress, lastCheck);
+      // Two connections must do, and creating the target's tables needs both.
+      try (RestoreTarget target = RestoreTarget.open(to)) {
+        long opened = System.nanoTime();
+        long revision = copy(from, target, progress);
+        target.add(origin(from, revision).row());
+        lastCheck.check(revision, opened);
+        return target.finish(revision, revision);
+      }
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
   }
 
-  private static RestoreReport write(
-      Endpoint from, KineTable table, Endpoint to, Progress progress, LastCheck lastCheck)
-      throws LogException, CommandException {
-    long opened = System.nanoTime();
-    try (RestoreTarget target = RestoreTarget.open(to)) {
+  private static long revisionOf(Endpoint kine) throws LogException {
+    try (KineTable table = kine.openKine()) {
+      return table.revision();
+    }
+  }
+
+  /** Returns kine's revision. */
+  private static long copy(Endpoint from, RestoreTarget target, Progress progress)
+      throws LogException {
+    try (KineTable table = from.openKine()) {
       Set<Long> leases = new TreeSet<>();
       table.rows(row -> {
         target.add(row);
@@ -106,9 +118,7 @@ public final class KineImport {
         target.add(
             new MetaRow(LeaseRows.BUCKET, LeaseRows.id(seconds), LeaseRows.blob(seconds, seconds)));
       }
-      target.add(origin(from, table.revision()).row());
-      lastCheck.check(table, opened);
-      return target.finish(table.revision(), table.revision());
+      return table.revision();
     }
   }
 

@@ -57,6 +57,14 @@ public final class NewerSource {
             + " ETCD_IGNORE_NEWER_SOURCE=true");
   }
 
+  /** Rejects a store that etcd's own restore was meant to replace. */
+  public static void checkNotRestored(
+      StoreState state, Endpoint store, @Nullable QuorumConfig quorum) throws StartException {
+    if (store instanceof Endpoint.Sqlite sqlite) {
+      EtcdRestore.checkImported(sqlite, state.origin(), files(store, quorum));
+    }
+  }
+
   private static String name(Origin origin, Endpoint kine) {
     String place = origin.place().isEmpty() ? kine.toString() : origin.place();
     return "the " + origin.program() + " in " + place;

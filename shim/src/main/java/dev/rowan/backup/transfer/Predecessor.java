@@ -168,7 +168,7 @@ public final class Predecessor {
   }
 
   /** Whether a restore has filled the file. One that failed leaves it empty. */
-  private static boolean isFilled(Endpoint.Sqlite endpoint) throws LogException {
+  static boolean isFilled(Endpoint.Sqlite endpoint) throws LogException {
     if (!Files.exists(endpoint.file())) {
       return false;
     }
@@ -187,7 +187,7 @@ public final class Predecessor {
   }
 
   /** An etcd's directory in the place of this one; null if there is none. */
-  private static @Nullable Path etcd(Path folder) {
+  static @Nullable Path etcd(Path folder) {
     if (EtcdFolder.isAt(folder)) {
       return folder;
     }

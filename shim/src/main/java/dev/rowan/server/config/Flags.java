@@ -215,7 +215,7 @@ public final class Flags {
     return all.stream().distinct().toList();
   }
 
-  void note(String message, FlagValue about) {
+  public void note(String message, FlagValue about) {
     notes.add(new Note(message, "flag", about.label()));
   }
 

@@ -11,8 +11,11 @@ public final class KineFlags {
   /** kine's default. Deployments mount volumes there. */
   public static final Path DEFAULT_FILE = Path.of("./db/state.db");
 
+  public static final String CONNECTIONS = "datastore-max-open-connections";
+
   public static final Set<String> VALUED =
       Set.of(
+          CONNECTIONS,
           "listen-address",
           "endpoint",
           "ca-file",
@@ -37,7 +40,6 @@ public final class KineFlags {
   public static final Set<String> WITHOUT_MEANING =
       Set.of(
           "datastore-max-idle-connections",
-          "datastore-max-open-connections",
           "datastore-connection-max-lifetime",
           "datastore-connection-max-idle-time",
           "datastore-poll-interval",

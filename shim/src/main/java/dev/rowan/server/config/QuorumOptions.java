@@ -1,5 +1,7 @@
 package dev.rowan.server.config;
 
+import dev.rowan.backup.snapshot.RestoredEtcd;
+import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Limits;
@@ -48,7 +50,11 @@ public final class QuorumOptions {
   private final Flags flags;
   private final FlagValue cluster;
 
-  private QuorumOptions(Flags flags, FlagValue cluster) {
+  /** Whether the data directory names the members. */
+  private final boolean known;
+
+  private QuorumOptions(Flags flags, FlagValue cluster, boolean known) {
+    this.known = known;
     this.flags = flags;
     this.cluster = cluster;
   }
@@ -64,12 +70,28 @@ public final class QuorumOptions {
       throws UsageException {
     FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
     boolean known =
-        endpoint instanceof Endpoint.Sqlite sqlite && MemberFolder.hasMember(folder(sqlite));
+        endpoint instanceof Endpoint.Sqlite sqlite
+            && (MemberFolder.hasMember(folder(sqlite)) || isRestoredMember(flags, sqlite));
     if (cluster.isEmpty() && !known) {
       checkAlone(flags, endpoint);
       return null;
     }
-    return new QuorumOptions(flags, cluster).config(endpoint, addresses, limits, timing);
+    return new QuorumOptions(flags, cluster, known).config(endpoint, addresses, limits, timing);
+  }
+
+  /**
+   * Whether etcdutl restored the directory, for one of several members or with a member's flags.
+   */
+  private static boolean isRestoredMember(Flags flags, Endpoint.Sqlite endpoint)
+      throws UsageException {
+    RestoredEtcd restored =
+        flags.get(Flag.BEGIN_EMPTY).bool() ? null : EtcdRestore.pending(endpoint);
+    boolean memberFlags =
+        !flags.get(Flag.INITIAL_CLUSTER).isEmpty()
+            || flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("existing")
+            || (flags.given(Flag.LISTEN_PEER_URLS) != null
+                && !flags.get(Flag.UNSAFE_NO_FSYNC).bool());
+    return restored != null && (restored.members().size() > 1 || memberFlags);
   }
 
   /**
@@ -88,7 +110,7 @@ public final class QuorumOptions {
     if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
       throw notPeers(flags, Flag.INITIAL_CLUSTER);
     }
-    QuorumOptions options = new QuorumOptions(flags, cluster);
+    QuorumOptions options = new QuorumOptions(flags, cluster, false);
     List<Member> members = options.members();
     Member self = options.self(members);
     options.checkAdvertised(self);
@@ -159,8 +181,7 @@ public final class QuorumOptions {
     }
     Start start = start();
     List<PeerUrl> listen = listen(addresses);
-    List<Member> members =
-        MemberFolder.hasMember(folder(sqlite)) ? laterMembers(listen) : firstMembers(start, listen);
+    List<Member> members = known ? laterMembers(listen) : firstMembers(start, listen);
     Member self = self(members);
     return new QuorumConfig(
         self.name(),

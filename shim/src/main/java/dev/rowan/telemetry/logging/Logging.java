@@ -48,7 +48,9 @@ public final class Logging {
           // Each connection to a unix socket, because gRPC sets a TCP option on it.
           "io.netty.bootstrap.ServerBootstrap",
           // Each lost database connection. Rowan logs the outage itself.
-          "com.zaxxer.hikari");
+          "com.zaxxer.hikari",
+          // That Flyway doesn't know the server's version yet. Rowan checks versions itself.
+          "org.flywaydb.core.internal.database.base.Database");
 
   private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
 

@@ -1,0 +1,98 @@
+package dev.rowan.dialects.server;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog.Changes;
+import dev.rowan.dialects.RevisionLog.LoadVisitor;
+import dev.rowan.dialects.RevisionLog.ScanVisitor;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Compares the rows that a read has received with the server's own count, in the same snapshot. A
+ * setting of the server or a proxy may cut results without an error. Not thread safe.
+ */
+final class CountedRows {
+
+  private final Connection connection;
+  private final Sql sql;
+  private long rows;
+  private long metaRows;
+
+  CountedRows(Connection connection, Sql sql) {
+    this.connection = connection;
+    this.sql = sql;
+  }
+
+  LoadVisitor counting(LoadVisitor visitor) {
+    return new LoadVisitor() {
+      @Override
+      public void meta(MetaRow row) {
+        metaRows++;
+        visitor.meta(row);
+      }
+
+      @Override
+      public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
+        rows++;
+        visitor.row(id, key, createRevision, version, leaseId);
+      }
+    };
+  }
+
+  ScanVisitor counting(ScanVisitor visitor) {
+    return new ScanVisitor() {
+      @Override
+      public boolean head(Head head) {
+        return visitor.head(head);
+      }
+
+      @Override
+      public void meta(MetaRow row) {
+        metaRows++;
+        visitor.meta(row);
+      }
+
+      @Override
+      public void row(LogRow row) {
+        rows++;
+        visitor.row(row);
+      }
+    };
+  }
+
+  /** Checks a load or a scan. */
+  void checkThrough(long id) throws SQLException, LogException {
+    compare("meta", metaRows, sql.number(connection, Rendered.COUNT_LIVE_META));
+    compare("log", rows, sql.number(connection, Rendered.COUNT_BETWEEN, -1, id));
+  }
+
+  /** Checks a page of the changes after a head. */
+  void check(Head known, Changes changes) throws SQLException, LogException {
+    long after = RowId.last(known.revision());
+    long through = RowId.last(changes.head().revision());
+    if (through > after) {
+      long all = sql.number(connection, Rendered.COUNT_BETWEEN, after, through);
+      compare("log", changes.rows().size(), all);
+    }
+    if (!changes.more()) {
+      long all = sql.number(connection, Rendered.COUNT_META_AFTER, known.position());
+      compare("meta", changes.meta().size(), all);
+    }
+  }
+
+  private static void compare(String table, long received, long counted) throws LogException {
+    if (received != counted) {
+      String message =
+          ("the database returned %d of %d rows of the table %s. Check whether a setting or a proxy"
+                  + " limits results, and whether the table's index is damaged")
+              .formatted(received, counted, table);
+      throw new LogException.Unavailable(message, new SQLException(message));
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package dev.rowan.backup.snapshot;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import dev.rowan.backup.snapshot.bolt.BoltReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A data directory that {@code etcdutl snapshot restore} wrote, and on which no etcd has served.
+ * Its log has one entry for each member, in term 1, and a snapshot at the last of them. An etcd
+ * that finds a leader adds an entry of a later term.
+ *
+ * @param memberId the member for which it was restored
+ */
+public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RestoredEtcd.class);
+
+  private static final String FIRST_LOG = "0000000000000000-0000000000000000.wal";
+
+  /** More than a member's entry takes. */
+  private static final int RECORD_BYTES_MAX = 1 << 16;
+
+  /** The kinds of the log's records that matter here, and the type of a member's entry. */
+  private static final int METADATA = 1;
+
+  private static final int ENTRY = 2;
+  private static final int CONF_CHANGE = 1;
+
+  /** One of the restore's --initial-cluster. */
+  public record Member(long id, String name, List<String> peerUrls) {}
+
+  /** Returns null for any other directory, also for an unreadable one. */
+  public static @Nullable RestoredEtcd at(Path folder) {
+    Path log = folder.resolve(EtcdFolder.LOG).resolve(FIRST_LOG);
+    if (!Files.isReadable(log)) {
+      return null;
+    }
+    Reading reading = new Reading();
+    try (FileChannel file = FileChannel.open(log)) {
+      boolean onlyMembers = EtcdLog.forEach(file, RECORD_BYTES_MAX, reading);
+      int count = reading.members.size();
+      Path store = folder.resolve(EtcdFolder.STORE);
+      boolean restored =
+          onlyMembers
+              && Files.exists(store.resolveSibling("%016x-%016x.snap".formatted(1, count)))
+              && EtcdFolder.applied(store) == count;
+      return restored
+          ? new RestoredEtcd(folder, reading.memberId, List.copyOf(reading.members))
+          : null;
+    } catch (IOException | JsonParseException | IllegalStateException e) {
+      LOG.debug("an etcd's directory is not one that was just restored", e);
+      return null;
+    }
+  }
+
+  /** Collects the members, and stops at any other entry. */
+  private static final class Reading implements EtcdLog.Visitor {
+    private final List<Member> members = new ArrayList<>();
+    private long memberId;
+
+    @Override
+    public boolean record(ByteBuffer bytes) throws IOException {
+      UnknownFieldSet record = UnknownFieldSet.parseFrom(ByteString.copyFrom(bytes));
+      long kind = number(record, 1);
+      if (kind == METADATA) {
+        memberId = number(message(record, 3), 1);
+      } else if (kind == ENTRY) {
+        UnknownFieldSet entry = message(record, 3);
+        if (number(entry, 1) != CONF_CHANGE || number(entry, 2) != 1) {
+          return false;
+        }
+        members.add(member(message(entry, 4)));
+      }
+      return true;
+    }
+
+    private static Member member(UnknownFieldSet change) throws IOException {
+      JsonObject member = JsonParser.parseString(bytes(change, 4).toStringUtf8()).getAsJsonObject();
+      if (!member.has("name") || !member.has("peerURLs")) {
+        throw new IOException("a member without a name or a URL");
+      }
+      List<String> urls = new ArrayList<>();
+      member.get("peerURLs").getAsJsonArray().forEach(url -> urls.add(url.getAsString()));
+      return new Member(number(change, 3), member.get("name").getAsString(), List.copyOf(urls));
+    }
+
+    private static long number(UnknownFieldSet message, int field) {
+      return message.getField(field).getVarintList().stream().findFirst().orElse(0L);
+    }
+
+    private static ByteString bytes(UnknownFieldSet message, int field) {
+      return message.getField(field).getLengthDelimitedList().stream()
+          .findFirst()
+          .orElse(ByteString.EMPTY);
+    }
+
+    private static UnknownFieldSet message(UnknownFieldSet message, int field) throws IOException {
+      return UnknownFieldSet.parseFrom(bytes(message, field));
+    }
+  }
+
+  /** The newest revision, which an import gives the store. */
+  public long revision() throws IOException, CommandException {
+    try (BoltReader reader = open()) {
+      ByteString last = reader.lastKey(EtcdBuckets.KEY, key -> true);
+      long newest = last == null ? 1 : RevisionKey.parse(last).revision();
+      return Math.max(newest, SnapshotHeader.read(reader).compactRevision());
+    }
+  }
+
+  /** Identifies the content. Each member's restore lays the same content out in its own way. */
+  long token() throws IOException {
+    MessageDigest sha256 = Snapshots.sha256();
+    BoltReader.Visitor<IOException> hashing =
+        (key, value) -> {
+          sha256.update(key.asReadOnlyByteBuffer());
+          sha256.update(value.asReadOnlyByteBuffer());
+        };
+    try (BoltReader reader = open()) {
+      reader.forEach(EtcdBuckets.KEY, hashing);
+      for (SnapshotBucket kept : SnapshotBucket.values()) {
+        reader.forEach(kept.bucket, hashing);
+      }
+    }
+    return ByteBuffer.wrap(sha256.digest()).getLong();
+  }
+
+  private BoltReader open() throws IOException {
+    Path store = folder.resolve(EtcdFolder.STORE);
+    return BoltReader.open(store, Files.size(store));
+  }
+}
