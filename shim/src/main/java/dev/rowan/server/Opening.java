@@ -127,7 +127,8 @@ final class Opening {
           StartException failure = Predecessor.takeOver(kine, endpoint);
           opened = openLog(endpoint);
           if (failure != null && !isInUse(opened.head(), failure)) {
-            if (databaseFailure(failure) instanceof LogException cause && Outages.mayPass(cause)) {
+            LogException cause = databaseFailure(failure);
+            if (cause != null && Outages.mayPass(cause)) {
               throw cause;
             }
             throw failure;

@@ -49,7 +49,6 @@ final class Appender extends LogAppenderBase {
   /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
   private static final long BEHIND_MAX = 64;
 
-  private final Leadership leadership;
   private final PeerRpc rpc;
   private final long peerId;
   private final long heartbeatNanos;
@@ -84,7 +83,7 @@ final class Appender extends LogAppenderBase {
       PeerRpc rpc,
       Duration heartbeat) {
     super(leadership.division(), leader, follower);
-    this.leadership = leadership;
+
     this.rpc = rpc;
     peerId = Peers.id(follower.getId());
     heartbeatNanos = heartbeat.toNanos();
