@@ -13,8 +13,8 @@ import java.util.concurrent.CountDownLatch;
 
 /** A state machine that remembers the texts that it was given, durable when it is told to be. */
 public final class Ledger implements RaftStateMachine {
-  /** The most that the file holds of one text. */
-  private static final int TEXT_BYTES_MAX = 65_535;
+  /** A text is stored in parts of this length, and one that is shorter. */
+  private static final int PART_CHARS = 20_000;
 
   private final Path file;
 
@@ -86,7 +86,7 @@ public final class Ledger implements RaftStateMachine {
       throw new IOException("as told");
     }
     advance(next);
-    texts.add(entry.substring(0, Math.min(entry.size(), TEXT_BYTES_MAX)).toStringUtf8());
+    texts.add(entry.toStringUtf8());
   }
 
   @Override
@@ -157,7 +157,9 @@ public final class Ledger implements RaftStateMachine {
       out.writeLong(position.index());
       out.writeInt(texts.size());
       for (String text : texts) {
-        out.writeUTF(text);
+        for (int at = 0; at <= text.length(); at += PART_CHARS) {
+          out.writeUTF(text.substring(at, Math.min(text.length(), at + PART_CHARS)));
+        }
       }
       out.writeInt(peers.size());
       for (Peer peer : peers) {
@@ -174,7 +176,13 @@ public final class Ledger implements RaftStateMachine {
       position = new LogPosition(in.readLong(), in.readLong());
       texts.clear();
       for (int left = in.readInt(); left > 0; left--) {
-        texts.add(in.readUTF());
+        StringBuilder text = new StringBuilder();
+        String part;
+        do {
+          part = in.readUTF();
+          text.append(part);
+        } while (part.length() == PART_CHARS);
+        texts.add(text.toString());
       }
       peers = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {

@@ -5,7 +5,6 @@ import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
-import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.FlagType;
@@ -326,10 +325,7 @@ final class KineOptions {
     if (unverified || !options.isEmpty()) {
       options.put("sslmode", unverified ? "require" : "verify-full");
     }
-    if (connectionsMax() > 0) {
-      long limit = Math.clamp(connectionsMax(), ServerDatabase.CONNECTIONS_MIN, Short.MAX_VALUE);
-      options.put(ServerDatabase.CONNECTIONS_MAX, Long.toString(limit));
-    }
+    options.putAll(KineEndpoint.connections(connectionsMax()));
     options.putAll(KineEndpoint.OPTIONS);
     return options;
   }

@@ -1,7 +1,6 @@
 package dev.rowan.quorum;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.sqlite.MemberFile;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.proto.rowanpb.Note;
@@ -21,9 +20,9 @@ final class LastMembers {
   private LastMembers() {}
 
   static Members read(Path file, RaftConfig raft) throws LogException, RaftException, IOException {
-    Note note = noteIn(file, raft);
+    Note note = QuorumLog.noteIn(file, raft.clusterId());
     Path received = RaftMembers.received(raft.folder()).orElse(null);
-    Note later = received == null ? note : noteIn(received, raft);
+    Note later = received == null ? note : QuorumLog.noteIn(received, raft.clusterId());
     if (position(later).index() > position(note).index()) {
       note = later;
     }
@@ -40,13 +39,6 @@ final class LastMembers {
           }
         });
     return Members.parseFrom(membership.toBytes());
-  }
-
-  private static Note noteIn(Path path, RaftConfig raft) throws LogException, IOException {
-    try (MemberFile file = MemberFile.open(path, raft.clusterId())) {
-      SeededMember.adopt(file);
-      return Note.parseFrom(file.note());
-    }
   }
 
   private static LogPosition position(Note note) {

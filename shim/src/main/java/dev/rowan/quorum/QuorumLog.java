@@ -12,6 +12,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sqlite.MemberFile;
 import dev.rowan.proto.rowanpb.Entry;
+import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.LogPosition;
@@ -20,6 +21,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.member.RaftMembers;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -110,6 +112,14 @@ public final class QuorumLog implements RevisionLog {
   /** Applies the log's entries to the file. */
   QuorumMachine machine() {
     return machine;
+  }
+
+  /** Reads the note of a file that isn't open. Creates the file if it is missing. */
+  static Note noteIn(Path path, long clusterId) throws LogException, IOException {
+    try (MemberFile file = MemberFile.open(path, clusterId)) {
+      SeededMember.adopt(file);
+      return Note.parseFrom(file.note());
+    }
   }
 
   /** How often this member replaced its file with another member's since it was opened. */

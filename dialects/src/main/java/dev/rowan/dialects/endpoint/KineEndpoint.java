@@ -1,6 +1,7 @@
 package dev.rowan.dialects.endpoint;
 
 import dev.rowan.dialects.TextFile;
+import dev.rowan.dialects.server.ServerDatabase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -24,6 +25,12 @@ public final class KineEndpoint {
   private static final String MYSQL_SOCKET = "/var/run/mysqld/mysqld.sock";
 
   private KineEndpoint() {}
+
+  /** The option for kine's limit of connections, raised to what Rowan needs. None for 0. */
+  public static Map<String, String> connections(long limit) {
+    int raised = Math.clamp(limit, ServerDatabase.CONNECTIONS_MIN, Short.MAX_VALUE);
+    return limit == 0 ? Map.of() : Map.of(ServerDatabase.CONNECTIONS_MAX, Integer.toString(raised));
+  }
 
   /**
    * Parses an endpoint, as {@link Endpoint#parse} does.
