@@ -6,7 +6,6 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.server.AppendTime;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
 import dev.rowan.dialects.server.Verdict;
 import dev.rowan.dialects.sql.Rendered;
@@ -53,12 +52,6 @@ final class MysqlAppend {
           + " (SELECT token FROM head WHERE position = ?), (SELECT MAX(position) FROM head), "
           + TAKES_WRITES;
 
-  /** MariaDB's limit also ends writes. A batch that fails leaves its session without one. */
-  private static final String NO_LIMIT =
-      "SET @rowan_limit = COALESCE(@rowan_limit, @@max_statement_time), SESSION max_statement_time = 0";
-
-  private static final String OWN_LIMIT = "SET SESSION max_statement_time = @rowan_limit";
-
   /** Silence within a batch after which the server rolls it back. */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
 
@@ -80,10 +73,6 @@ final class MysqlAppend {
   boolean append(Connection connection, Batch batch, boolean withTime, String doing)
       throws LogException {
     MysqlPackets packets = new MysqlPackets(database.packetBytesMax());
-    boolean unlimited = database.isMariaDb() && AppendTime.isLarge(batch);
-    if (unlimited) {
-      packets.add(NO_LIMIT);
-    }
     packets.add("START TRANSACTION");
     packets.add(
         HEAD,
@@ -100,9 +89,6 @@ final class MysqlAppend {
     }
     for (MetaRow row : batch.meta()) {
       packets.add(row, batch.expectedPosition() + 1);
-    }
-    if (unlimited) {
-      packets.add(OWN_LIMIT);
     }
     packets.add("COMMIT");
     return packets.several()

@@ -87,7 +87,6 @@ public final class MysqlDatabase extends ServerDatabase {
 
   private long packetBytesMax;
   private boolean analyzesOnline;
-  private boolean mariaDb;
 
   /**
    * @param hosts as in {@code h1:3306,h2}
@@ -128,11 +127,6 @@ public final class MysqlDatabase extends ServerDatabase {
   /** {@link MysqlServer#analyzesOnline}, once the database is open. */
   boolean analyzesOnline() {
     return analyzesOnline;
-  }
-
-  /** {@link MysqlServer#isMariaDb}, once the database is open. */
-  boolean isMariaDb() {
-    return mariaDb;
   }
 
   @Override
@@ -179,7 +173,6 @@ public final class MysqlDatabase extends ServerDatabase {
     server.check(name());
     packetBytesMax = server.packetBytesMax();
     analyzesOnline = server.analyzesOnline();
-    mariaDb = server.isMariaDb();
   }
 
   @Override

@@ -278,4 +278,17 @@ public abstract class ServerLogContract extends ServerHistoryContract {
         .isInstanceOf(LogException.Corrupt.class)
         .hasMessageContaining("version 7");
   }
+
+  @Test
+  void batchWithManyDeletionsIsAppended() throws LogException {
+    List<LogRow> rows = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      rows.add(batches.delete("key" + i));
+    }
+
+    log.append(batches.next(rows));
+    log.append(batches.next(batches.put("a", "1")));
+
+    assertThat(log.head()).isEqualTo(batches.head());
+  }
 }
