@@ -33,6 +33,12 @@ final class OutagesTest {
     assertThat(Outages.mayPass(rejected)).as("%s", rejected).isTrue();
   }
 
+  @Test
+  void aSlowLoginMayPass() {
+    var slow = new SQLException("connectTimeout (5000ms) reached during authentication phase");
+    assertThat(Outages.mayPass(new LogException.Unavailable("connecting", slow))).isTrue();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "08001, 0, true", // PostgreSQL: no primary among the hosts

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A PgBouncer in transaction mode, in front of a local PostgreSQL. It assigns server connections
- * round-robin, so no client keeps one for long. Not thread-safe.
+ * A PgBouncer, by default in transaction mode, in front of a local PostgreSQL. It assigns server
+ * connections round-robin, so no client keeps one for long. Not thread-safe.
  */
 public final class PgBouncer implements AutoCloseable {
   private static final String READY = "process up";
@@ -32,6 +32,15 @@ public final class PgBouncer implements AutoCloseable {
    * @param poolSize the maximum number of server connections per database
    */
   public static PgBouncer before(String endpoint, int poolSize) {
+    return start(endpoint, poolSize, "transaction");
+  }
+
+  /** As {@link #before}, but each client keeps its server connection. */
+  public static PgBouncer inSessionMode(String endpoint, int poolSize) {
+    return start(endpoint, poolSize, "session");
+  }
+
+  private static PgBouncer start(String endpoint, int poolSize, String mode) {
     List<String> program = DebianPackages.program("pgbouncer", "/usr/sbin/pgbouncer");
     int port = Ports.free();
     Path folder = Server.newFolder("pgbouncer");
@@ -47,11 +56,11 @@ public final class PgBouncer implements AutoCloseable {
           unix_socket_dir =
           auth_type = trust
           auth_file = %s
-          pool_mode = transaction
+          pool_mode = %s
           default_pool_size = %d
           server_round_robin = 1
           """
-              .formatted(portOf(endpoint), port, users, poolSize);
+              .formatted(portOf(endpoint), port, users, mode, poolSize);
       List<String> command = new ArrayList<>();
       if (System.getProperty("user.name").equals("root")) {
         // Like PostgreSQL, PgBouncer does not run as root.

@@ -167,7 +167,8 @@ final class MemberFilesTest {
   }
 
   private SimulatedMember create() throws IOException {
-    members.add(new SimulatedMember("m" + members.size(), folder.resolve("members"), "files"));
+    members.add(
+        new SimulatedMember("m" + members.size(), folder.resolve("members"), "files", true));
     return members.getLast();
   }
 

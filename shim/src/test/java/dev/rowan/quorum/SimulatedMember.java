@@ -35,6 +35,7 @@ final class SimulatedMember {
   final long firstId;
 
   final Path folder;
+  private final boolean strict;
   private final InetSocketAddress listen = Ports.freeAddress();
 
   private @Nullable Thread process;
@@ -46,7 +47,11 @@ final class SimulatedMember {
   /** A member that has found a leader since its start. */
   record Serving(QuorumLog log, QuorumMembers members) {}
 
-  SimulatedMember(String name, Path parent, String token) throws IOException {
+  /**
+   * @param strict --strict-reconfig-check
+   */
+  SimulatedMember(String name, Path parent, String token, boolean strict) throws IOException {
+    this.strict = strict;
     this.name = name;
     folder = parent.resolve(name);
     proxy = new TcpProxy(listen);
@@ -75,7 +80,7 @@ final class SimulatedMember {
             folder.resolve(QuorumConfig.FOLDER),
             TIMING,
             LIMITS,
-            true,
+            strict,
             2,
             null);
     CompletableFuture<Void> asked = new CompletableFuture<>();

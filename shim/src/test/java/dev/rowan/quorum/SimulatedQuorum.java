@@ -121,7 +121,7 @@ final class SimulatedQuorum {
   }
 
   private void step() throws Exception {
-    switch (random.nextInt(16)) {
+    switch (random.nextInt(17)) {
       case 0, 1 -> writes();
       case 2 -> read(any(ids.keySet(), member -> !lost.contains(member)));
       case 3, 4 -> crash(any(known(), SimulatedMember::runs));
@@ -132,12 +132,15 @@ final class SimulatedQuorum {
       case 10, 11 -> promote();
       case 12 -> remove();
       case 13 -> recoverOrReturn();
+      case 14 -> replaceWhileOneIsDown();
       default -> settle(majority());
     }
   }
 
   private SimulatedMember create() throws IOException {
-    return new SimulatedMember("m" + (ids.size() + 1), folder, "history-" + seed);
+    // Without the check, a voter can miss a change, and only the runbook helps.
+    boolean strict = seed % 4 != 0;
+    return new SimulatedMember("m" + (ids.size() + 1), folder, "history-" + seed, strict);
   }
 
   private List<SimulatedMember> known() {
@@ -367,6 +370,19 @@ final class SimulatedQuorum {
         cut(victim);
       }
     }
+  }
+
+  /** A voter misses changes of the members, and returns when the leader has gone. */
+  private void replaceWhileOneIsDown() throws Exception {
+    SimulatedMember absent = any(known(), member -> member.runs() && !member.leads());
+    crash(absent);
+    add();
+    settle(majority());
+    promote();
+    remove();
+    crash(leader(known()));
+    start(absent);
+    settle(majority());
   }
 
   private void recoverOrReturn() throws Exception {

@@ -6,6 +6,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.server.AppendTime;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
 import dev.rowan.dialects.server.Verdict;
 import dev.rowan.dialects.sql.Rendered;
@@ -73,6 +74,9 @@ final class MysqlAppend {
   boolean append(Connection connection, Batch batch, boolean withTime, String doing)
       throws LogException {
     MysqlPackets packets = new MysqlPackets(database.packetBytesMax());
+    if (AppendTime.isLarge(batch)) {
+      packets.liftTimeLimit();
+    }
     packets.add("START TRANSACTION");
     packets.add(
         HEAD,

@@ -34,12 +34,16 @@ final class MysqlPackets {
   /** Room in each packet for statements without rows. */
   private static final int PACKET_BYTES = 1024;
 
+  /** Lifts MariaDB's limit for one statement. MySQL limits only queries. */
+  private static final String NO_LIMIT = "/*M!100601 SET STATEMENT max_statement_time = 0 FOR */ ";
+
   private final long rowBytesMax;
   private final List<Packet> packets = new ArrayList<>();
   private StringBuilder sql = new StringBuilder();
   private List<@Nullable Object> values = new ArrayList<>();
   private long bytes;
   private @Nullable Insert open;
+  private String beforeInsert = "";
 
   /**
    * @param packetBytesMax the largest packet that the server accepts
@@ -53,6 +57,11 @@ final class MysqlPackets {
 
   /** Statements and their values, which the driver inserts into the text. */
   private record Packet(String sql, List<@Nullable Object> values) {}
+
+  /** Lets the rows that follow take as long as the server needs. */
+  void liftTimeLimit() {
+    beforeInsert = NO_LIMIT;
+  }
 
   /** Adds a statement without rows. */
   void add(String statement, Object... of) {
@@ -103,7 +112,7 @@ final class MysqlPackets {
       sql.append(',');
     } else {
       close();
-      sql.append(insert.into);
+      sql.append(beforeInsert).append(insert.into);
       open = insert;
     }
     sql.append(insert.row);

@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.mariadb.jdbc.Configuration;
 import org.mariadb.jdbc.Driver;
+import org.mariadb.jdbc.HostAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -151,11 +153,18 @@ final class MysqlSource extends ServerSource {
     if (socket) {
       all.put("socketFactory", MysqlSockets.class.getName());
       all.put(MysqlSockets.PATH, host);
+      // With this option, the driver sends a password as MySQL expects it on a unix socket.
+      all.put("localSocket", host);
     }
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
     String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;
     try {
-      return Objects.requireNonNull(new Driver().connect(url, all));
+      Configuration config = Objects.requireNonNull(Configuration.parse(url, all));
+      if (socket) {
+        // Otherwise the driver would open the socket itself, without timeouts.
+        config.addresses().replaceAll(address -> HostAddress.from("localhost", address.port, true));
+      }
+      return Driver.connect(config);
     } catch (SQLException e) {
       throw explain(e);
     }

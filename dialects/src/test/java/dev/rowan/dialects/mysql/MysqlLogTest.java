@@ -6,12 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.Scanned;
 import dev.rowan.dialects.server.ServerDatabase;
@@ -30,6 +33,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -188,7 +193,7 @@ final class MysqlLogTest extends ServerLogContract {
   /** After a failure, the node that takes over may show an older state for a moment. */
   @Test
   void sessionsOnAGaleraNodeWaitForWhatTheClusterCommitted() throws Exception {
-    Assumptions.assumeTrue(Server.isOwn(), "MySQL lacks the variable");
+    Assumptions.assumeTrue(Server.isOwnMariaDb(), "MySQL lacks the variable");
     try (Connection connection = Server.connect("")) {
       new MysqlSettings(Map.of("wsrep_on", "ON")).makeConsistent(connection);
 
@@ -203,7 +208,7 @@ final class MysqlLogTest extends ServerLogContract {
   /** An open transaction makes the server wait for as long as it may need for a large table. */
   @Test
   void defragmentationOutlastsTheOperatorsLimitOfStatements() throws Exception {
-    Assumptions.assumeTrue(Server.isOwn(), "the limit is the whole server's");
+    Assumptions.assumeTrue(Server.isOwnMariaDb(), "the limit is the whole server's");
     String waiting =
         "SELECT COUNT(*) FROM information_schema.processlist WHERE time_ms > 1000"
             + " AND state = 'Waiting for table metadata lock' AND db = '"
@@ -220,6 +225,52 @@ final class MysqlLogTest extends ServerLogContract {
       defragmenting.get();
     } finally {
       Server.execute("", "SET GLOBAL max_statement_time = 0");
+    }
+  }
+
+  @Test
+  void largeDeletionOutlastsTheOperatorsLimitOfStatements() throws Exception {
+    Assumptions.assumeTrue(Server.isOwnMariaDb(), "the limit is the whole server's");
+    Server.execute(
+        database, "CREATE TRIGGER slow BEFORE INSERT ON log FOR EACH ROW DO SLEEP(0.02)");
+    Server.execute("", "SET GLOBAL max_statement_time = 0.5");
+    try (RevisionLog limited = open()) {
+      limited.append(deletions(50));
+    } finally {
+      Server.execute("", "SET GLOBAL max_statement_time = 0");
+    }
+    assertThat(log.head()).isEqualTo(batches.head());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "sql_select_limit = 3",
+        "sql_safe_updates = 1",
+        "max_join_size = 2",
+        "completion_type = 'CHAIN'",
+        "autocommit = 0"
+      })
+  void settingOfTheServerChangesNoResult(String setting) throws Exception {
+    Assumptions.assumeTrue(Server.isOwn(), "the setting is the whole server's");
+    String variable = setting.substring(0, setting.indexOf(' '));
+    List<LogRow> rows = new ArrayList<>();
+    Server.execute("", "SET GLOBAL " + setting);
+    try (RevisionLog opened = Server.open(Server.newDatabase())) {
+      Head fresh = opened.head();
+      Batches next = new Batches(fresh);
+      for (int i = 0; i < 10; i++) {
+        rows.add(next.put("key" + i, "1"));
+        ByteString id = ByteString.copyFromUtf8("lease" + i);
+        opened.append(next.next(List.of(rows.getLast()), new MetaRow("lease", id, id)));
+      }
+      opened.defragment();
+      assertThat(Loaded.from(opened).meta()).hasSize(10);
+      assertThat(Scanned.from(opened).rows()).isEqualTo(rows);
+      assertThat(opened.changesSince(fresh, 100).rows()).isEqualTo(rows);
+      assertThat(opened.announce(new InstanceRow(1, 1, "a", List.of()))).hasSize(1);
+    } finally {
+      Server.execute("", "SET GLOBAL " + variable + " = DEFAULT");
     }
   }
 

@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.MysqlServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -16,13 +17,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server for the tests of this JVM, and databases in it: a new MariaDB, or the server in the
- * environment variable {@code ROWAN_TEST_MYSQL_URL}, such as {@code
- * mysql://root:secret@127.0.0.1:3306/}. The user in it needs all rights. The tests create and drop
- * databases there whose names begin with {@code rowan_test}.
+ * The server for the tests of this JVM, and databases in it: a new MariaDB, a new MySQL with {@code
+ * -Drowan.mysql}, or the server in the environment variable {@code ROWAN_TEST_MYSQL_URL}, such as
+ * {@code mysql://root:secret@127.0.0.1:3306/}. The user in it needs all rights. The tests create
+ * and drop databases there whose names begin with {@code rowan_test}.
  */
 final class Server {
   private static final @Nullable String GIVEN = System.getenv("ROWAN_TEST_MYSQL_URL");
+  private static final boolean MYSQL = Boolean.getBoolean("rowan.mysql");
   private static final Endpoint.Mysql ENDPOINT = endpoint();
   private static final AtomicInteger DATABASES = new AtomicInteger();
 
@@ -32,13 +34,18 @@ final class Server {
     if (GIVEN != null) {
       return (Endpoint.Mysql) Endpoint.parse(GIVEN, Path.of("."));
     }
-    String host = "127.0.0.1:" + MariaDbServer.shared().port();
+    String host =
+        "127.0.0.1:" + (MYSQL ? MysqlServer.shared().port() : MariaDbServer.shared().port());
     return new Endpoint.Mysql(host, "mysql", login("root", ""));
   }
 
   /** Whether the tests started the server themselves. */
   static boolean isOwn() {
     return GIVEN == null;
+  }
+
+  static boolean isOwnMariaDb() {
+    return isOwn() && !MYSQL;
   }
 
   static Map<String, String> login(String user, String password) {

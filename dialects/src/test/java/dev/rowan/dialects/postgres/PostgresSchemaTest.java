@@ -106,6 +106,30 @@ final class PostgresSchemaTest {
     }
   }
 
+  /** Credentials rotate to a member of the first role, whose path lacks that role's schema. */
+  @Test
+  void anotherRoleBeginsNoEmptyStore() throws Exception {
+    String app = "app_" + database;
+    Server.execute(
+        database,
+        ("CREATE ROLE %1$s LOGIN; CREATE ROLE %1$s_clone LOGIN IN ROLE %1$s;"
+                + " CREATE SCHEMA AUTHORIZATION %1$s; GRANT ALL ON SCHEMA public TO %1$s")
+            .formatted(app));
+    long clusterId;
+    try (RevisionLog log = Server.open(Server.host(), database, Map.of("user", app))) {
+      clusterId = log.head().clusterId();
+    }
+    Map<String, String> clone = new HashMap<>(Map.of("user", app + "_clone"));
+    assertThatThrownBy(() -> Server.open(Server.host(), database, clone))
+        .hasMessageContainingAll("the schema public", app + " has one", "currentSchema");
+
+    clone.put("currentSchema", app);
+    try (RevisionLog log = Server.open(Server.host(), database, clone)) {
+      assertThat(log.head().clusterId()).isEqualTo(clusterId);
+    }
+    open("public").close();
+  }
+
   /** Instances of the first releases, which knew no schemas, take turns with new ones. */
   @Test
   void turnInTheDefaultSchemaIsThatOfOlderReleases() throws Exception {

@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -121,6 +122,29 @@ final class PostgresTimeoutsTest {
             return kine.revision();
           }
         });
+  }
+
+  /** The server needs four seconds, and the first tries get less. */
+  @Test
+  void largeDeletionOutlastsThemAndRowansOwn() throws Exception {
+    Server.execute(
+        database,
+        "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS"
+            + " 'BEGIN PERFORM pg_sleep(0.08); RETURN NEW; END';"
+            + " CREATE TRIGGER slow BEFORE INSERT ON log FOR EACH ROW EXECUTE FUNCTION slow()");
+    limit("statement_timeout");
+    Batches batches = new Batches(log.head());
+    Batch batch =
+        batches.next(IntStream.range(0, 50).mapToObj(i -> batches.delete("key" + i)).toList());
+    Map<String, String> properties = new HashMap<>(Server.login());
+    properties.put("socketTimeout", "1");
+    try (RevisionLog impatient = Server.open(Server.host(), database, properties)) {
+      assertThatThrownBy(() -> impatient.append(batch)).isInstanceOf(LogException.class);
+      await()
+          .ignoreExceptionsInstanceOf(LogException.class)
+          .untilAsserted(() -> impatient.append(batch));
+    }
+    assertThat(log.head()).isEqualTo(batches.head());
   }
 
   @Test

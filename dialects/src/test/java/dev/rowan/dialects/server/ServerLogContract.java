@@ -9,6 +9,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -279,16 +280,29 @@ public abstract class ServerLogContract extends ServerHistoryContract {
         .hasMessageContaining("version 7");
   }
 
-  @Test
-  void batchWithManyDeletionsIsAppended() throws LogException {
+  /** The next batch, which deletes this many keys. */
+  protected final Batch deletions(int count) {
     List<LogRow> rows = new ArrayList<>();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < count; i++) {
       rows.add(batches.delete("key" + i));
     }
+    return batches.next(rows);
+  }
 
-    log.append(batches.next(rows));
+  @Test
+  void batchWithManyDeletionsIsAppended() throws LogException {
+    log.append(deletions(100));
     log.append(batches.next(batches.put("a", "1")));
-
     assertThat(log.head()).isEqualTo(batches.head());
+  }
+
+  @Test
+  void instanceThatWasSeenBeforeTheClockWasSetBackIsForgotten() throws Exception {
+    InstanceRow self = new InstanceRow(2, 2, "b", List.of());
+    log.announce(new InstanceRow(1, 1, "a", List.of()));
+    execute(database, "UPDATE instance SET seen = seen + INTERVAL '1' HOUR");
+    try (RevisionLog other = open()) {
+      assertThat(other.announce(self)).containsExactly(self);
+    }
   }
 }

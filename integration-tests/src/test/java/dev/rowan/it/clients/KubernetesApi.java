@@ -22,6 +22,7 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -104,6 +105,12 @@ public final class KubernetesApi implements AutoCloseable {
   /** Reads. */
   public HttpResponse<String> get(String path) throws IOException, InterruptedException {
     return http.send(request(path).build(), BodyHandlers.ofString());
+  }
+
+  /** Returns the events of a watch as they arrive. The caller closes the stream. */
+  Stream<String> watch(String path) throws IOException, InterruptedException {
+    HttpRequest request = request(path).timeout(Duration.ofMinutes(5)).build();
+    return http.send(request, BodyHandlers.ofLines()).body();
   }
 
   /** Makes or changes an object as {@code kubectl apply --server-side} does. */

@@ -32,7 +32,7 @@ final class RandomRun {
   private static final int RESPONSES_MAX = 3000;
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
 
-  /** The longest extension of a run that has too few responses or faults. */
+  /** The longest extension of a run that has too few responses. */
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
@@ -102,6 +102,15 @@ final class RandomRun {
         && (!eachFault || injector.hasInjectedAll());
   }
 
+  /** Each fault has its own time limits, so the first round of them takes as long as it needs. */
+  private boolean continues(
+      Duration took, Duration time, boolean eachFault, FaultInjector injector) {
+    return took.compareTo(time) < 0
+        || (eachFault && !injector.hasInjectedAll())
+        || (took.compareTo(time.plus(OVERTIME_MAX)) < 0
+            && !hasEnoughCoverage(time, eachFault, injector));
+  }
+
   private void runWorkload(ExecutorService threads, Duration time, boolean eachFault)
       throws InterruptedException, ExecutionException {
     List<Future<?>> calling = new ArrayList<>();
@@ -116,9 +125,7 @@ final class RandomRun {
     Future<Integer> faults = threads.submit(() -> injector.run(stop));
     long began = System.nanoTime();
     Duration took = Duration.ZERO;
-    while ((took.compareTo(time) < 0 || !hasEnoughCoverage(time, eachFault, injector))
-        && took.compareTo(time.plus(OVERTIME_MAX)) < 0
-        && !faults.isDone()) {
+    while (!faults.isDone() && continues(took, time, eachFault, injector)) {
       startRandomWatch(threads);
       compactSometimes();
       var _ = stop.await(random.nextLong(100, 1500), TimeUnit.MILLISECONDS);

@@ -38,6 +38,14 @@ final class Tools {
     return file;
   }
 
+  /** {@code etcdutl snapshot restore}. */
+  static void etcdutlRestore(Path snapshot, Path data, List<String> flags) {
+    List<String> restore =
+        new ArrayList<>(List.of("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
+    restore.addAll(flags);
+    run(GoProgram.ETCDUTL, restore);
+  }
+
   /** {@code etcdutl snapshot restore}, and an etcd over what it made. */
   static Server etcdOver(Path snapshot, String... flags) {
     Path folder = Server.newFolder("etcd");
@@ -46,15 +54,11 @@ final class Tools {
     List<String> restore =
         new ArrayList<>(
             List.of(
-                "snapshot",
-                "restore",
-                snapshot.toString(),
                 "--name=oracle",
-                "--data-dir=" + folder.resolve("data"),
                 "--initial-cluster=oracle=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl));
     restore.addAll(List.of(flags));
-    run(GoProgram.ETCDUTL, restore);
+    etcdutlRestore(snapshot, folder.resolve("data"), restore);
     return Etcd.over(folder, peerPort);
   }
 

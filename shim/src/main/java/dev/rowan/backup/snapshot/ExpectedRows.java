@@ -4,7 +4,6 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.index.KeyIndexView;
-import java.io.IOException;
 import java.util.stream.LongStream;
 
 /** Checks that a scan has the row of each key that is live in the index. Not thread safe. */
@@ -52,7 +51,7 @@ final class ExpectedRows {
       String message =
           "the database did not return the row of a live key, of revision "
               + RowId.revision(ids[found]);
-      throw new LogException.Unavailable(message, new IOException(message));
+      throw new LogException.Corrupt(message, null);
     }
   }
 }

@@ -1,0 +1,84 @@
+package dev.rowan.harness;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A MySQL server from conda-forge, with its default settings. Its log is below {@code target}. */
+public final class MysqlServer {
+  private static final String VERSION = "9.6.0";
+
+  /** The server logs this after its port has opened. */
+  private static final String READY = "ready for connections. Version";
+
+  private final AtomicInteger databases = new AtomicInteger();
+  private final int port = Ports.free();
+  private final Path folder = Folders.temporary();
+
+  private MysqlServer() {
+    Path program =
+        CondaPackages.bin("mysql-" + VERSION, "mysql-server=" + VERSION).resolve("mysqld");
+    Exec.output(new ProcessBuilder(command(program, "--initialize-insecure")));
+    List<String> serve =
+        command(
+            program,
+            "--port=" + port,
+            "--bind-address=127.0.0.1",
+            "--socket=" + socket(),
+            "--mysqlx=OFF",
+            "--max-connections=300");
+    ServerProcess process = ServerProcess.start(serve, Folders.kept("mysql").resolve("log"), READY);
+    AtExit.add(() -> {
+      process.killTree();
+      Folders.delete(folder);
+    });
+    process.awaitReady();
+  }
+
+  private List<String> command(Path program, String... flags) {
+    List<String> command = new ArrayList<>(List.of(program.toString(), "--no-defaults"));
+    command.add("--user=" + System.getProperty("user.name"));
+    command.add("--datadir=" + folder.resolve("data"));
+    command.add("--tmpdir=" + folder);
+    command.addAll(List.of(flags));
+    return command;
+  }
+
+  private static final class Shared {
+    static final MysqlServer SERVER = new MysqlServer();
+  }
+
+  /** The server for all tests of this JVM. */
+  public static MysqlServer shared() {
+    return Shared.SERVER;
+  }
+
+  /** Returns the Rowan endpoint of a database that doesn't exist yet. */
+  public String newDatabase() {
+    return "mysql://root@127.0.0.1:" + port + "/rowan_" + databases.incrementAndGet();
+  }
+
+  public int port() {
+    return port;
+  }
+
+  public Path socket() {
+    return folder.resolve("socket");
+  }
+
+  /** Runs a statement as root. */
+  public void execute(String sql) {
+    String url = "jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=trust";
+    try (Connection connection = DriverManager.getConnection(url, "root", "");
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

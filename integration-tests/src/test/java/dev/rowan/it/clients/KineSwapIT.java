@@ -1,0 +1,83 @@
+package dev.rowan.it.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Rowan takes kine's place while kube-apiserver and a watch of it keep running. */
+@Suite.Clients
+final class KineSwapIT {
+  private static final String MAPS = "/api/v1/namespaces/kube-system/configmaps";
+
+  private final Path folder = Server.newFolder("kine");
+  private final int port = Ports.free();
+
+  private List<String> command(String program) {
+    return List.of(
+        program,
+        "--endpoint=sqlite://" + folder.resolve("state.db") + "?_journal=WAL&_busy_timeout=30000",
+        "--listen-address=127.0.0.1:" + port,
+        "--metrics-bind-address=0");
+  }
+
+  @Test
+  void kubeApiserverGoesOnCompactingAndWatching() throws Exception {
+    ServerProcess process =
+        ServerProcess.start(
+            command(GoBinaries.path(GoProgram.KINE).toString()), folder.resolve("kine.log"));
+    try (Server kine = new Server("kine", process, port, folder);
+        KubeApiserver apiserver =
+            KubeApiserver.start(GoProgram.KUBE_APISERVER, kine, "--etcd-compaction-interval=2s");
+        KubernetesApi api = KubernetesApi.connect(apiserver);
+        Stream<String> watch = api.watch(MAPS + "?watch=true&labelSelector=swap")) {
+      Iterator<String> events = watch.iterator();
+      create(api, "before");
+      assertThat(events.next()).contains("ADDED", "before");
+      awaitCompactions(2);
+
+      process.terminate();
+      try (ServerProcess _ = Rowan.command(command("kine")).awaitReady()) {
+        awaitCompactions(compactions() + 2);
+        create(api, "after");
+        assertThat(events.next()).contains("ADDED", "after");
+        assertThat(api.get(MAPS + "/before").statusCode()).isEqualTo(200);
+      }
+    }
+  }
+
+  private static void create(KubernetesApi api, String name) {
+    String map =
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: " + name + ", labels: {swap: x}}}";
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> api.apply(MAPS + "/" + name + "?fieldManager=test", map).statusCode() < 300);
+  }
+
+  private void awaitCompactions(long count) {
+    await().atMost(Duration.ofMinutes(1)).until(() -> compactions() >= count);
+  }
+
+  /** kube-apiserver writes this key before each compaction. */
+  private long compactions() {
+    try (Client client = Client.connect(port)) {
+      return client.kv().range(Requests.get("compact_rev_key").build()).getKvsList().stream()
+          .mapToLong(key -> key.getVersion())
+          .sum();
+    }
+  }
+}
