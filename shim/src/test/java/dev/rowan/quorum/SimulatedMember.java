@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import dev.rowan.raft.RaftMember;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.harness.Ports;
@@ -155,6 +156,16 @@ final class SimulatedMember {
   /** Why the member ended by itself; null if it didn't. */
   @Nullable Throwable failure() {
     return failure;
+  }
+
+  /** The member's state, for the report of a broken promise. */
+  String state() {
+    Serving now = serving;
+    if (now == null) {
+      return name + (runs() ? " starts" : " is down: " + failure);
+    }
+    RaftMember member = now.log.member();
+    return name + " " + member.status() + " " + member.peers();
   }
 
   @Override

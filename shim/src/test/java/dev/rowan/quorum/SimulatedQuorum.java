@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -95,7 +96,8 @@ final class SimulatedQuorum {
       quorum.run();
       return quorum.runbooks;
     } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("history %d: %s%n%s".formatted(seed, quorum.steps, e), e);
+      String states = quorum.known().stream().map(SimulatedMember::state).collect(Collectors.joining("\n"));
+      throw new AssertionError("history %d: %s%n%s%n%s".formatted(seed, quorum.steps, e, states), e);
     } finally {
       for (SimulatedMember member : quorum.ids.keySet()) {
         member.crash();
