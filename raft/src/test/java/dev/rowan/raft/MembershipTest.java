@@ -280,6 +280,28 @@ class MembershipTest {
     }
   }
 
+  /** The member is a voter in the new set, and a learner in the old one. */
+  @Test
+  void leaderThatIsElectedDuringAPromotionCompletesIt() throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder)) {
+      RaftMember first = cluster.member(cluster.awaitLeader());
+      cluster.open(2, RaftConfig.Start.JOIN);
+      Cluster.get(first.addLearner(2, cluster.address(2)));
+      long last = cluster.write("before").index();
+      await().until(() -> first.progress().getFirst().matchIndex() >= last);
+      cluster.close(2);
+      var _ = first.promote(2);
+      await().until(() -> first.voters().contains(2L));
+      cluster.close(1);
+
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.open(2, RaftConfig.Start.JOIN);
+
+      cluster.write("after");
+      cluster.awaitSame("after");
+    }
+  }
+
   @Test
   void learnerThatCannotCatchUpBlocksNoOtherChange() throws Exception {
     RaftConfig.Limits shortLog = new RaftConfig.Limits(1 << 16, 100, 1 << 20, 2, 0, 256);

@@ -1,10 +1,14 @@
 package dev.rowan.raft.ratis;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 
@@ -31,6 +35,9 @@ final class Internals {
   private final Method checkStaging = method(leader, "checkStaging");
   private final Method catchUp = method(type("impl.FollowerInfoImpl"), "catchUp");
 
+  private final Field oldSet = field(type("impl.RaftConfigurationImpl"), "oldConf");
+  private final Field learners = field(type("impl.PeerConfiguration"), "listeners");
+
   /** Finds a class below {@code org.apache.ratis.server}. */
   static Class<?> type(String name) {
     try {
@@ -47,6 +54,16 @@ final class Internals {
       method.setAccessible(true);
       return method;
     } catch (NoSuchMethodException e) {
+      throw changed(e.toString());
+    }
+  }
+
+  private static Field field(Class<?> type, String name) {
+    try {
+      Field field = type.getDeclaredField(name);
+      field.setAccessible(true);
+      return field;
+    } catch (NoSuchFieldException e) {
       throw changed(e.toString());
     }
   }
@@ -84,6 +101,20 @@ final class Internals {
 
   void stopTimer(RaftServer.Division member) {
     var _ = call(stopTimer, call(getRole, member));
+  }
+
+  /** Takes the voters of a change's new set out of the learners of its old set. Needs no lock. */
+  void forgetPromotedLearners(RaftConfiguration members) {
+    try {
+      Object old = oldSet.get(members);
+      if (old != null) {
+        Map<?, ?> left = new HashMap<>((Map<?, ?>) learners.get(old));
+        members.getCurrentPeers().forEach(voter -> left.remove(voter.getId()));
+        learners.set(old, Map.copyOf(left));
+      }
+    } catch (IllegalAccessException e) {
+      throw changed(e.toString());
+    }
   }
 
   /** Lets a leader add new learners now, however far behind they are. */

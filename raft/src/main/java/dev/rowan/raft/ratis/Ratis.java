@@ -109,7 +109,7 @@ public final class Ratis implements AutoCloseable {
     events = around.events;
     roles = new Roles(leadership, internals);
     watch = new LeaderWatch(leadership, election);
-    votes = new Votes(election, leadership, around.links, files, watch::diskStalls);
+    votes = new Votes(election, leadership, roles, around.links, files, watch::diskStalls);
     rpc = new PeerRpc(config.timing(), leadership, around.links, votes, events::failed);
     retention =
         new LogRetention(

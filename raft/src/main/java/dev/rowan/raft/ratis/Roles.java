@@ -35,6 +35,14 @@ final class Roles {
     }
   }
 
+  /**
+   * Called before each request for a vote. During a promotion, Ratis counts the member as a voter
+   * and as a learner. A new leader fails at that, and stays a leader that sends nothing.
+   */
+  void prepareToLead() {
+    internals.forgetPromotedLearners(leadership.division().getRaftConf());
+  }
+
   /** Whether {@link #update} has work. */
   boolean outdated() {
     RaftServer.Division member = leadership.division();

@@ -52,6 +52,7 @@ public final class Votes {
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 
   private final Leadership leadership;
+  private final Roles roles;
   private final PeerLinks links;
   private final LogFiles files;
   private final BooleanSupplier diskStalls;
@@ -73,11 +74,13 @@ public final class Votes {
   Votes(
       Duration election,
       Leadership leadership,
+      Roles roles,
       PeerLinks links,
       LogFiles files,
       BooleanSupplier diskStalls) {
     this.election = election;
     this.leadership = leadership;
+    this.roles = roles;
     this.links = links;
     this.files = files;
     this.diskStalls = diskStalls;
@@ -113,6 +116,7 @@ public final class Votes {
 
   /** Requests a vote for this member. Ratis calls it on a separate thread for each voter. */
   RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
+    roles.prepareToLead();
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
     if (diskStalls.getAsBoolean()) {
       // Each request would also postpone the voter's own election.
