@@ -269,9 +269,10 @@ public final class PostgresDatabase extends ServerDatabase {
   private boolean namesSchema() {
     String options = properties.getOrDefault(PGProperty.OPTIONS.getName(), "");
     String path = searchPath();
-    return path == null
-        ? options.matches("(?is).*search[_-]path.*") && !options.contains("$user")
-        : !path.contains("$user");
+    String named =
+        path == null ? options.replaceFirst("(?is).*search[_-]path=(\\S+).*|.*", "$1") : path;
+    // The server skips a schema of several if the user lacks the right to use it.
+    return !named.isEmpty() && !named.contains("$user") && !named.contains(",");
   }
 
   /** The endpoint's search path; null if it has none. */

@@ -10,7 +10,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.harness.Suite;
 import java.io.IOException;
+import java.sql.Connection;
 import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
@@ -61,13 +64,31 @@ final class PostgresFailoverTest {
               assertThatThrownBy(() -> log.append(waiting))
                   .isInstanceOf(LogException.Unavailable.class)
                   .hasMessageContaining("takes no writes"));
-      await().until(() -> Server.sessions(database) >= 5);
+      fillPool(log);
 
       Server.execute("postgres", setting.formatted("RESET"));
 
       await().atMost(SOON).until(() -> appends(log, waiting));
       assertThat(log.head()).isEqualTo(batches.head());
     }
+  }
+
+  /** Makes five reads wait for a lock, so that each takes a connection. */
+  private void fillPool(RevisionLog log) throws Exception {
+    String waiting =
+        "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = '"
+            + database
+            + "'";
+    try (Connection holder = Server.connect(database);
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      holder.createStatement().execute("BEGIN READ WRITE; LOCK TABLE log");
+      for (int i = 0; i < 5; i++) {
+        var _ = threads.submit(() -> log.rows(new long[] {1}));
+      }
+      await().until(() -> Server.number("postgres", waiting) == 5);
+      holder.createStatement().execute("ROLLBACK");
+    }
+    assertThat(Server.sessions(database)).isGreaterThanOrEqualTo(5);
   }
 
   @Test

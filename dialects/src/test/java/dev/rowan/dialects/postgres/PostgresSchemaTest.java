@@ -123,11 +123,20 @@ final class PostgresSchemaTest {
     assertThatThrownBy(() -> Server.open(Server.host(), database, clone))
         .hasMessageContainingAll("the schema public", app + " has one", "currentSchema");
 
+    Server.execute(database, "CREATE ROLE " + app + "_other LOGIN");
+    Map<String, String> withoutUsage =
+        Map.of("user", app + "_other", "currentSchema", app + ",public");
+    assertThatThrownBy(() -> Server.open(Server.host(), database, withoutUsage))
+        .hasMessageContaining(app + " has one");
+
     clone.put("currentSchema", app);
     try (RevisionLog log = Server.open(Server.host(), database, clone)) {
       assertThat(log.head().clusterId()).isEqualTo(clusterId);
     }
     open("public").close();
+    Map<String, String> byOptions = Map.of("user", "postgres", "options", "-c search_path=own");
+    Server.execute(database, "CREATE SCHEMA own");
+    Server.open(Server.host(), database, byOptions).close();
   }
 
   /** Instances of the first releases, which knew no schemas, take turns with new ones. */

@@ -125,10 +125,17 @@ final class EtcdRestoreIT {
   }
 
   /** Installers restore elsewhere, and move the folder member into the data directory. */
-  @Test
-  void restoreIntoAServedDirectoryIsNotIgnored() throws IOException {
-    try (Server rowan = start(Files.createDirectory(data), List.of())) {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoreIntoAServedDirectoryIsNotIgnored(boolean again) throws IOException {
+    if (again) {
+      Tools.etcdutlRestore(snapshot, data, List.of());
+    }
+    try (Server rowan = start(Files.createDirectories(data), List.of())) {
       Tools.etcdctl(rowan, "put", "damage", "1");
+    }
+    if (again) {
+      Files.move(data.resolve("member"), data.resolveSibling("old"));
     }
     Path elsewhere = data.resolveSibling("elsewhere");
     Tools.etcdutlRestore(snapshot, elsewhere, List.of());

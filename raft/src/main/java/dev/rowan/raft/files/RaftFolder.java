@@ -286,8 +286,8 @@ public final class RaftFolder {
     LogEntryProto members = Peers.entry(next, List.of(self));
     ByteString alone = machine.alone(config.memberId());
     new VoteFile(next.term(), config.memberId()).write(current);
-    files.append(alone == null ? List.of(members) : List.of(members, proposal(next, alone)));
     identity.setRecovery(next.term());
+    files.append(alone == null ? List.of(members) : List.of(members, proposal(next, alone)));
   }
 
   private static LogEntryProto proposal(LogPosition after, ByteString entry) {

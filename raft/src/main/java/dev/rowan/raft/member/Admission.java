@@ -47,7 +47,7 @@ final class Admission {
   void check(long caller) throws IOException {
     long recovery = links.recoveryOf(caller);
     boolean removed = directory.isRemoved(caller);
-    if (recovery > links.recovery()) {
+    if (!removed && recovery > links.recovery()) {
       adopt(recovery);
     }
     if ((!removed && recovery >= links.recovery()) || leadership.members().member(caller)) {

@@ -16,6 +16,7 @@ import dev.rowan.store.cluster.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,7 @@ public final class EtcdRestore {
               : Restore.restore(
                   restored,
                   new SeededMember(file, quorum.folder(), restored.memberId(), members(restored)));
+      mark(restored, file);
       LOG.atInfo()
           .addKeyValue("revision", report.head().revision())
           .log(
@@ -81,6 +83,29 @@ public final class EtcdRestore {
     } catch (CommandException | IllegalArgumentException e) {
       throw new StartException("importing " + restored.folder() + ": " + e.getMessage(), e);
     }
+  }
+
+  /**
+   * Leaves an empty file with etcd's data, and then one with the store. Another restore of the same
+   * snapshot differs only in that it lacks the first.
+   */
+  private static void mark(RestoredEtcd restored, Path store) {
+    try {
+      Files.deleteIfExists(markOf(store));
+      Files.write(
+          markOf(restored), new byte[0], StandardOpenOption.CREATE, StandardOpenOption.SYNC);
+      Files.createFile(markOf(store));
+    } catch (IOException e) {
+      LOG.debug("a restored etcd's directory cannot be marked", e);
+    }
+  }
+
+  private static Path markOf(RestoredEtcd restored) {
+    return restored.folder().resolve("member").resolve("imported-by-rowan");
+  }
+
+  private static Path markOf(Path store) {
+    return Path.of(store + "-imported");
   }
 
   private static List<QuorumConfig.Member> members(RestoredEtcd restored) {
@@ -100,15 +125,19 @@ public final class EtcdRestore {
   static void checkImported(Endpoint.Sqlite store, @Nullable Origin origin, String files)
       throws StartException {
     RestoredEtcd restored = nextTo(store);
-    if (restored == null || isImported(restored, origin)) {
+    if (restored == null) {
+      return;
+    }
+    boolean replaced = Files.exists(markOf(store.file())) && Files.notExists(markOf(restored));
+    if (!replaced && isImported(restored, origin)) {
       return;
     }
     String message =
-        "%s has a restored etcd's data, but Rowan has another store already. To use the restored data, delete %s"
+        "%s has a restored etcd's data, but Rowan has another store already. To keep Rowan's store, add --ignore-newer-source. To use the restored data, delete %s"
             .formatted(restored.folder(), files);
     // The manual's way back to etcd restores into the directory next to Rowan's.
     if (restored.folder().equals(store.spoolFolder())) {
-      throw new StartException(message + ". To keep Rowan's store, add --ignore-newer-source");
+      throw new StartException(message);
     }
     LOG.atWarn().addKeyValue("reason", message).log("a restored etcd's data is not used");
   }
