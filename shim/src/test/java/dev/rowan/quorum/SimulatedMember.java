@@ -1,6 +1,5 @@
 package dev.rowan.quorum;
 
-import dev.rowan.raft.RaftMember;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.harness.Ports;
@@ -8,6 +7,7 @@ import dev.rowan.harness.TcpProxy;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.quorum.members.QuorumMembers;
 import dev.rowan.raft.RaftConfig;
+import dev.rowan.raft.RaftMember;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

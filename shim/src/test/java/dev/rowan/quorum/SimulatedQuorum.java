@@ -1,6 +1,5 @@
 package dev.rowan.quorum;
 
-import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -96,8 +96,10 @@ final class SimulatedQuorum {
       quorum.run();
       return quorum.runbooks;
     } catch (AssertionError | RuntimeException e) {
-      String states = quorum.known().stream().map(SimulatedMember::state).collect(Collectors.joining("\n"));
-      throw new AssertionError("history %d: %s%n%s%n%s".formatted(seed, quorum.steps, e, states), e);
+      String states =
+          quorum.known().stream().map(SimulatedMember::state).collect(Collectors.joining("\n"));
+      throw new AssertionError(
+          "history %d: %s%n%s%n%s".formatted(seed, quorum.steps, e, states), e);
     } finally {
       for (SimulatedMember member : quorum.ids.keySet()) {
         member.crash();
