@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Folders;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.harness.TcpProxy;
@@ -299,6 +300,37 @@ class MembershipTest {
 
       cluster.write("after");
       cluster.awaitSame("after");
+    }
+  }
+
+  /** The others began again with the same ids, and the old member's log is longer than theirs. */
+  @Test
+  void memberOfAnEarlierClusterAnswersNoRead() throws Exception {
+    try (Cluster cluster = Cluster.of(3, folder)) {
+      for (int i = 0; i < 30; i++) {
+        cluster.write("old" + i);
+      }
+      cluster.awaitSame("old29");
+      cluster.ledger(3).persist();
+      RaftMember third = cluster.member(3);
+      cluster.close(3);
+      long term = third.status().term();
+      for (long id = 1; id <= 2; id++) {
+        cluster.close(id);
+        Folders.delete(cluster.folder(id));
+      }
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.open(2, RaftConfig.Start.NEW);
+      while (cluster.write("new").term() < term) {
+        long leader = cluster.awaitLeader();
+        Cluster.get(cluster.member(leader).transferLeadership(3 - leader));
+      }
+
+      RaftMember old = cluster.open(3, RaftConfig.Start.NEW);
+
+      await().until(() -> old.status().leaderId() != 0 || old.stopped().isDone());
+      assertThatThrownBy(() -> Cluster.get(old.readIndex())).isInstanceOf(Exception.class);
+      assertThat(Cluster.get(old.stopped())).isInstanceOf(RaftStop.Failed.class);
     }
   }
 

@@ -120,7 +120,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
     ratis = parts.add(new Ratis(around, leadership, machine, found));
     Intake intake = new Intake(leadership);
     proposals = new Proposals(config, leadership, intake, threads.ratis());
-    reads = new ReadIndex(config, leadership, links, threads, measures);
+    reads =
+        new ReadIndex(
+            config, leadership, links, threads, measures, ratis::appliedIndex, this::failed);
     calls = new MemberCalls(config, links);
     changes = new MemberChanges(config, leadership, ratis, links, threads);
     transfer = new LeaderTransfer(config.timing(), leadership, ratis, threads.raft());

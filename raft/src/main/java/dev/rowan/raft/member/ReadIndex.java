@@ -1,5 +1,6 @@
 package dev.rowan.raft.member;
 
+import dev.rowan.raft.OtherStoreException;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMeasures;
@@ -16,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Gets the index that a member must have applied before it may answer a linearizable read. The
@@ -33,6 +36,8 @@ final class ReadIndex implements AutoCloseable {
   private final PeerLinks links;
   private final PeerThreads threads;
   private final RaftMeasures measures;
+  private final LongSupplier applied;
+  private final Consumer<Throwable> failed;
   private final Duration atMost;
   private final Duration round;
   private final Map<Long, CompletableFuture<Long>> waiting = new ConcurrentHashMap<>();
@@ -44,7 +49,11 @@ final class ReadIndex implements AutoCloseable {
       Leadership leadership,
       PeerLinks links,
       PeerThreads threads,
-      RaftMeasures measures) {
+      RaftMeasures measures,
+      LongSupplier applied,
+      Consumer<Throwable> failed) {
+    this.applied = applied;
+    this.failed = failed;
     this.measures = measures;
     this.leadership = leadership;
     this.links = links;
@@ -78,10 +87,18 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private void attempt(CompletableFuture<Long> index, long deadlineNanos) {
+    long own = applied.getAsLong();
     var _ =
         askLeader()
             .whenComplete((known, thrown) -> {
-              if (thrown == null) {
+              if (thrown == null && known < own) {
+                // Two clusters with the same ids and terms, as after a restore with the old token.
+                failed.accept(
+                    new OtherStoreException(
+                        "the leader has committed entry %d, and this member has applied entry %d"
+                            .formatted(known, own)));
+                index.completeExceptionally(new RaftException.Stopped());
+              } else if (thrown == null) {
                 index.complete(known);
               } else if (System.nanoTime() - deadlineNanos >= 0) {
                 index.completeExceptionally(
