@@ -223,7 +223,7 @@ groups:
           description: The archive may not restore. Run rowan backup verify.
           runbook: docs/troubleshooting.md#the-backup-fails
       - alert: RowanBackupNotExpiring
-        expr: time() - (rowan_backup_oldest_restorable_timestamp_seconds > 0) > rowan_backup_retention_seconds + 3 * 86400
+        expr: time() - (rowan_backup_oldest_restorable_timestamp_seconds > 0) > rowan_backup_retention_seconds + 3 * 86400 and time() - process_start_time_seconds > rowan_backup_retention_seconds
         for: 1h
         labels:
           severity: warning

@@ -448,6 +448,8 @@ tests:
         values: '60x1200'
       - series: 'rowan_backup_retention_seconds{job="rowan",instance="a"}'
         values: '3600x1200'
+      - series: 'process_start_time_seconds{job="rowan",instance="a"}'
+        values: '0x1200'
     alert_rule_test:
       - eval_time: 25h
         alertname: RowanBackupDrillOverdue

@@ -148,7 +148,7 @@ final class Opening {
   /** Waits for a bucket that doesn't answer: an empty store would look like a deleted cluster. */
   private void restore(BackupConfig backup, Endpoint endpoint) throws LogException, StartException {
     pages.reached(Stage.RESTORING);
-    var restore = new EmptyStoreRestore(backup.archive(), stopAsked::isDone);
+    var restore = new EmptyStoreRestore(backup, stopAsked::isDone);
     while (!restore.attempt(endpoint)) {
       pause("archive");
     }

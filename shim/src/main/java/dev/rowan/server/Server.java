@@ -13,6 +13,7 @@ import dev.rowan.api.lock.LockService;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.continuous.Backups;
+import dev.rowan.backup.continuous.MissingBackup;
 import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
@@ -145,7 +146,12 @@ public final class Server implements AutoCloseable {
     BackupConfig backup = config.backup();
     // It closes after the port, so it uploads the last acknowledged write.
     BackupStatus backups =
-        backup == null ? null : part(Backups.start(store, backup, host)).status();
+        backup == null
+            ? null
+            : part(Backups.start(store, config.endpoint(), backup, host)).status();
+    if (backup == null) {
+      MissingBackup.check(store, config.endsBackup(), metrics.register());
+    }
     var made = new Services(store, cluster, config, host, backups);
     services.addAll(made.all());
     addLockAndElection(config, made);

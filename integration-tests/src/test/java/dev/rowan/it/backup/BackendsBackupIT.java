@@ -90,6 +90,23 @@ final class BackendsBackupIT {
   }
 
   @Test
+  void storeThatLostItsFlagReportsThatUntilTheBackupIsEnded() {
+    String endpoint = Rowan.newFile();
+    try (Server server = Embedded.over(endpoint, flags())) {
+      Archived.awaitGeneration(server);
+    }
+    try (Server server = Embedded.over(endpoint)) {
+      Archived.awaitPositive(server, "rowan_backup_failing{task=\"writer\"}");
+    }
+    try (Server server = Embedded.over(endpoint, "--backup-url=off")) {
+      write(server, "a");
+    }
+    try (Server server = Embedded.over(endpoint)) {
+      assertThat(Scrape.ask(server.port(), "/metrics")).doesNotContain("rowan_backup");
+    }
+  }
+
+  @Test
   void instancesOverPostgresTakeTurnsAndRestoreALostDatabase() {
     instancesTakeTurnsAndRestore(PostgresServer.shared());
   }

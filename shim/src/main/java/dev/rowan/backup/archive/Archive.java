@@ -8,12 +8,14 @@ import com.google.protobuf.util.JsonFormat;
 import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -26,9 +28,10 @@ import org.jspecify.annotations.Nullable;
  * block.
  *
  * <pre>
+ * alive                                           the writer's sign of life
  * claims/000042                                   who writes generation 42
  * 000042-ID/snapshot                              etcd's format
- * 000042-ID/ready                                 written after the snapshot, deleted first
+ * 000042-ID/ready                                 written after the snapshot
  * 000042-ID/00000001-1207-20261218T031000.000Z    segment 1, up to revision 1207 at this time
  * </pre>
  */
@@ -37,7 +40,8 @@ public final class Archive implements AutoCloseable {
   public static final int VERSION = 1;
 
   private static final String CLAIMS = "claims/";
-  private static final String READY = "ready";
+  static final String READY = "ready";
+  private static final String PULSE = "alive";
   private static final int JSON_BYTES_MAX = 1 << 16;
   private static final int BUFFER_BYTES = 1 << 16;
 
@@ -77,6 +81,15 @@ public final class Archive implements AutoCloseable {
     return whole ? claim.build() : null;
   }
 
+  /** As {@link #claim}, but also null if the bucket refuses the object. */
+  public @Nullable Claim claimIfReadable(long number) {
+    try {
+      return claim(number);
+    } catch (BucketException e) {
+      return null;
+    }
+  }
+
   /** Claims the number of a generation. Returns false if another writer has it. */
   public boolean put(Claim claim) throws IOException {
     long number = Generation.number(claim.getGeneration());
@@ -86,7 +99,42 @@ public final class Archive implements AutoCloseable {
 
   /** Makes a generation restorable, once its snapshot is stored. */
   public void put(String generation, Ready ready) throws IOException {
-    bucket.put(generation + "/" + READY, json(ready));
+    put(generation + "/" + READY, json(ready));
+  }
+
+  /** Stores an object, and reads it back. */
+  public void put(String name, ByteSource content) throws IOException {
+    bucket.put(name, content);
+    try (InputStream stored = Download.open(bucket, name, content.size());
+        InputStream own = content.openStream()) {
+      if (stored == null || !equal(stored, own)) {
+        throw new BucketException(url + " does not return what was written to " + name, null);
+      }
+    }
+  }
+
+  private static boolean equal(InputStream one, InputStream other) throws IOException {
+    byte[] ones = new byte[BUFFER_BYTES];
+    byte[] others = new byte[BUFFER_BYTES];
+    while (true) {
+      int read = one.readNBytes(ones, 0, BUFFER_BYTES);
+      if (!Arrays.equals(ones, 0, read, others, 0, other.readNBytes(others, 0, BUFFER_BYTES))) {
+        return false;
+      }
+      if (read < BUFFER_BYTES) {
+        return true;
+      }
+    }
+  }
+
+  /** The writer's last sign of life; null if it is missing or damaged. */
+  public @Nullable Pulse pulse() throws BucketException {
+    Pulse.Builder pulse = Pulse.newBuilder();
+    return parse(text(PULSE), pulse) && pulse.getBeat() > 0 ? pulse.build() : null;
+  }
+
+  public void put(Pulse pulse) throws IOException {
+    bucket.put(PULSE, json(pulse));
   }
 
   public void deleteClaim(long number) throws BucketException {
@@ -98,7 +146,7 @@ public final class Archive implements AutoCloseable {
   }
 
   /** All generations, also unfinished ones, oldest first. */
-  public List<Generation> generations() throws IOException {
+  public List<Generation> generations() throws BucketException {
     List<Generation> generations = new ArrayList<>();
     for (Bucket.Entry entry : bucket.list("")) {
       String name = entry.name().replaceFirst("/$", "");
@@ -112,18 +160,24 @@ public final class Archive implements AutoCloseable {
     return generations;
   }
 
-  /** Reads the object {@code ready} of a generation. */
-  public Generation generation(String name) throws IOException {
-    String text = text(name + "/" + READY);
+  /** Reads the object {@code ready} of a generation. A failure concerns only that generation. */
+  public Generation generation(String name) {
+    String text;
+    try {
+      text = text(name + "/" + READY);
+    } catch (BucketException e) {
+      return new Generation(name, true, null, e);
+    }
     Ready.Builder ready = Ready.newBuilder();
     boolean parsed = parse(text, ready);
     if (ready.getVersion() > VERSION) {
-      throw new ArchiveException(
+      String newer =
           "generation %s in %s has format %d, written by a newer Rowan; this one knows formats up to %d"
-              .formatted(name, url, ready.getVersion(), VERSION));
+              .formatted(name, url, ready.getVersion(), VERSION);
+      return new Generation(name, true, null, new ArchiveException(newer));
     }
     boolean whole = parsed && ready.getVersion() > 0 && ready.hasHead();
-    return new Generation(name, text != null, whole ? ready.build() : null);
+    return new Generation(name, text != null, whole ? ready.build() : null, null);
   }
 
   /**
@@ -164,29 +218,49 @@ public final class Archive implements AutoCloseable {
       }
       List<Point> points = points(generation);
       if (!points.isEmpty() && newest != null) {
-        return points.getLast().time().isAfter(newest.time()) ? points.getLast() : newest;
+        return points.getLast().follows(newest) ? points.getLast() : newest;
       }
       newest = points.isEmpty() ? newest : points.getLast();
     }
     return newest;
   }
 
-  /** Warns of a claim after the last finished generation; empty if there is none. */
-  public String unfinished() throws IOException {
+  /** Says what the writer has archived after the newest point that is left; empty for nothing. */
+  public String unfinished() throws BucketException {
     List<Long> claims = claims();
+    List<Generation> generations = generations();
     long last = claims.isEmpty() ? 0 : claims.getLast();
-    boolean finished =
-        last == 0
-            || generations().stream().anyMatch(each -> each.complete() && each.number() >= last);
-    return finished
-        ? ""
-        : "generation "
-            + last
-            + " was begun later and has no backup: it is unfinished, or was deleted\n";
+    if (last > 0
+        && generations.stream().noneMatch(each -> each.complete() && each.number() >= last)) {
+      return "generation "
+          + last
+          + " was begun later and has no backup: it is unfinished, or was deleted\n";
+    }
+    // In this order, the listing has every object that the pulse names.
+    String archived = archivedName();
+    int slash = archived.indexOf('/') + 1;
+    boolean there =
+        slash == 0
+            || bucket.list(archived.substring(0, slash)).stream()
+                .anyMatch(entry -> entry.name().equals(archived.substring(slash)));
+    return there ? "" : archived + " was archived, and is missing\n";
   }
 
-  /** Deletes a generation. If that fails halfway, the rest is not taken for a backup. */
+  private String archivedName() {
+    try {
+      Pulse pulse = pulse();
+      return pulse == null ? "" : pulse.getNewest();
+    } catch (BucketException e) {
+      return "";
+    }
+  }
+
+  /** Deletes a generation. If that fails halfway, it has neither a claim nor {@code ready}. */
   public void delete(Generation generation) throws BucketException {
+    Claim claim = claimIfReadable(generation.number());
+    if (claim == null || claim.getGeneration().equals(generation.name())) {
+      deleteClaim(generation.number());
+    }
     bucket.delete(generation.name() + "/" + READY);
     for (Point point : points(generation)) {
       if (point.number() > 0) {
@@ -217,7 +291,7 @@ public final class Archive implements AutoCloseable {
 
   /** Downloads an object, and reads it as {@link #read(Point, InputStream, Reader)} does. */
   <T> T read(Point point, Reader<T> reader) throws IOException {
-    return read(point, bucket.get(point.name()), reader);
+    return read(point, Download.open(bucket, point.name(), point.bytes()), reader);
   }
 
   /**
@@ -231,12 +305,12 @@ public final class Archive implements AutoCloseable {
     if (stored == null) {
       throw new ArchiveException(point.name() + " is missing");
     }
-    var download = new WatchedStream(() -> stored, point.bytes());
+    var download = new WatchedStream(() -> stored);
     String place = place(point.generation().name(), point.number());
     String key = keyOf(point.generation());
     var decoded =
         new WatchedStream(
-            () -> new GZIPInputStream(keys.decrypt(key, place, download), BUFFER_BYTES), 0);
+            () -> new GZIPInputStream(keys.decrypt(key, place, download), BUFFER_BYTES));
     try (stored;
         decoded) {
       T result = reader.read(decoded);
@@ -257,9 +331,14 @@ public final class Archive implements AutoCloseable {
     return Objects.requireNonNull(generation.ready()).getKey();
   }
 
+  /** Whether the key file opens a generation that is ready. */
+  public boolean hasKey(Generation generation) {
+    return keys.has(keyOf(generation));
+  }
+
   /** Rejects a generation whose key is not in the key file. */
-  void checkKey(Generation generation) throws ArchiveException {
-    if (!keys.has(keyOf(generation))) {
+  public void checkKey(Generation generation) throws ArchiveException {
+    if (!hasKey(generation)) {
       throw new ArchiveException(
           "generation %s is encrypted with the key %s: %s"
               .formatted(

@@ -18,9 +18,11 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
+import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.proto.rowanpb.Row;
 import dev.rowan.quorum.RowCodec;
+import dev.rowan.store.alarm.AlarmRows;
 import dev.rowan.store.history.HistoryImage;
 import dev.rowan.store.lease.LeaseRows;
 import java.io.FilterOutputStream;
@@ -75,7 +77,7 @@ public final class ArchiveImage implements AutoCloseable {
       throws IOException {
     Ready ready = chain.generation().ready();
     if (ready == null) {
-      throw Chain.damaged(archive, chain.generation(), null, Chain.notReady(chain.generation()));
+      throw Chain.unusable(archive, chain.generation());
     }
     archive.checkKey(chain.generation());
     TempFile snapshot = TempFile.open(folder, ready.getBytes());
@@ -131,7 +133,7 @@ public final class ArchiveImage implements AutoCloseable {
     ArchivedSnapshot.download(archive, point, reporting);
     SnapshotReader reader = reader();
     if (Math.max(0, reader.compactRevision()) != Math.max(0, head.compactRevision())) {
-      throw new ArchiveException(Chain.notReady(chain.generation()));
+      throw new ArchiveException(chain.generation().notReady());
     }
     reader.meta(meta::apply);
   }
@@ -154,10 +156,7 @@ public final class ArchiveImage implements AutoCloseable {
             }
           }
         };
-    Segments.Read read = archive.read(segment, stored, in -> Segments.read(in, segment, kept));
-    if (!read.before().equals(head)) {
-      throw new ArchiveException(segment.name() + " does not continue the object before it");
-    }
+    Segments.Read read = Segments.readAfter(head, archive, segment, stored, kept);
     if (partly) {
       addLeases(leases.values(), read.meta());
       head =
@@ -194,6 +193,16 @@ public final class ArchiveImage implements AutoCloseable {
   /** Leases, users, roles and alarms, in the order of a scan. */
   public List<MetaRow> meta() {
     return meta.all();
+  }
+
+  /** Leaves out the alarms of a full store. The new store raises its own if it is full too. */
+  void dropSpaceAlarms() {
+    for (MetaRow row : meta()) {
+      if (row.bucket().equals(AlarmRows.BUCKET)
+          && AlarmRows.alarm(row.id()).getAlarm() == AlarmType.NOSPACE) {
+        meta.apply(new MetaRow(row.bucket(), row.id(), null));
+      }
+    }
   }
 
   /** The approximate size of the store. */
@@ -234,7 +243,7 @@ public final class ArchiveImage implements AutoCloseable {
 
   private void allRows(RowSink sink) throws IOException, LogException {
     if (reader().rows(sink) != ready.getHead().getRevision()) {
-      throw new ArchiveException(Chain.notReady(chain.generation()));
+      throw new ArchiveException(chain.generation().notReady());
     }
     try (InputStream stream = rows.content().openStream()) {
       CodedInputStream in = CodedInputStream.newInstance(stream, BUFFER_BYTES);

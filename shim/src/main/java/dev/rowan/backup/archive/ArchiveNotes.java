@@ -1,58 +1,77 @@
 package dev.rowan.backup.archive;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
-import java.io.IOException;
+import dev.rowan.proto.rowanpb.ArchiveNote;
+import dev.rowan.proto.rowanpb.LastWrite;
+import dev.rowan.store.apply.StoreState;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * What a store remembers of its archive, in meta rows that snapshots leave out.
  *
  * @param restoredPoint the name of the archive's newest point when this store was restored from it;
  *     empty if it wasn't
- * @param restoredClaim the number of the archive's newest claim at that time
- * @param staleFor the URL of an archive that was found to be ahead of this store; empty for none
+ * @param staleFor the URL of an archive that an older version found to be ahead of this store
  */
-public record ArchiveNotes(String restoredPoint, long restoredClaim, String staleFor) {
-  private static final String BUCKET = "backup";
+public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleFor) {
+
+  private static final String BUCKET = StoreState.BACKUP_BUCKET;
+  private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final ByteString POINT = ByteString.copyFromUtf8("restored-point");
   private static final ByteString CLAIM = ByteString.copyFromUtf8("restored-claim");
   private static final ByteString STALE = ByteString.copyFromUtf8("stale-for");
 
   /** Reads the notes of a store. */
   public static ArchiveNotes read(RevisionLog log) throws LogException {
-    MetaRows meta = MetaRows.read(log);
-    String claim = text(meta, CLAIM);
-    return new ArchiveNotes(
-        text(meta, POINT), claim.isEmpty() ? 0 : Long.parseLong(claim), text(meta, STALE));
+    return of(MetaRows.read(log).all(), log.head().clusterId());
   }
 
-  private static String text(MetaRows meta, ByteString id) {
-    MetaRow row = meta.find(BUCKET, id);
-    ByteString blob = row == null ? null : row.blob();
-    return blob == null ? "" : blob.toStringUtf8();
+  /** Finds the notes among a store's meta rows. */
+  public static ArchiveNotes of(List<MetaRow> meta, long clusterId) throws LogException {
+    try {
+      ArchiveNote.Builder note = ArchiveNote.parseFrom(blob(meta, NOTE)).toBuilder();
+      if (note.getClusterId() != clusterId) {
+        note.setClusterId(clusterId).clearUrl().clearMountPoint().clearWriters();
+      }
+      return new ArchiveNotes(
+          note.build(), blob(meta, POINT).toStringUtf8(), blob(meta, STALE).toStringUtf8());
+    } catch (InvalidProtocolBufferException e) {
+      throw new LogException.Corrupt("the store's note on its archive is damaged", e);
+    }
   }
 
-  /** Makes the rows that let a restored store continue an archive, as long as nobody else does. */
-  static List<MetaRow> restoredFrom(Archive archive) throws IOException {
-    List<Long> claims = archive.claims();
-    Point newest = archive.newest(archive.generations());
-    return List.of(
-        row(POINT, newest == null ? "" : newest.name()),
-        row(CLAIM, Long.toString(claims.isEmpty() ? 0 : claims.getLast())));
+  private static ByteString blob(List<MetaRow> meta, ByteString id) {
+    return meta.stream()
+        .filter(row -> row.bucket().equals(BUCKET) && row.id().equals(id))
+        .map(MetaRow::blob)
+        .filter(Objects::nonNull)
+        .findAny()
+        .orElse(ByteString.EMPTY);
   }
 
   /**
-   * Makes the row that keeps a store out of an archive, also once it has caught up in revisions.
+   * Makes the rows that let a restored store continue an archive. Older versions need the last two.
+   *
+   * @param revision as {@code restored_revision} in the note
    */
-  public static MetaRow staleFor(Archive archive) {
-    return row(STALE, archive.toString());
+  static List<MetaRow> restoredFrom(ArchiveEnd end, long revision, String silent) {
+    ArchiveNote.Builder note =
+        ArchiveNote.newBuilder().setRestoredRevision(revision).setSilent(silent);
+    LastWrite lastWrite = end.lastWrite();
+    Point newest = end.newest();
+    return List.of(
+        row((lastWrite == null ? note : note.setRestored(lastWrite)).build()),
+        new MetaRow(BUCKET, POINT, ByteString.copyFromUtf8(newest == null ? "" : newest.name())),
+        new MetaRow(BUCKET, CLAIM, ByteString.copyFromUtf8(Long.toString(end.claimed()))));
   }
 
-  private static MetaRow row(ByteString id, String text) {
-    return new MetaRow(BUCKET, id, ByteString.copyFromUtf8(text));
+  public static MetaRow row(ArchiveNote note) {
+    return new MetaRow(BUCKET, NOTE, note.toByteString());
   }
 }

@@ -1,5 +1,6 @@
 package dev.rowan.backup.archive;
 
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.dialects.LogException;
@@ -25,8 +26,7 @@ public final class ArchiveReport {
         text.append(describe(generation, archive.points(generation)));
       }
       if (generations.stream().allMatch(each -> each.ready() == null)) {
-        throw new CommandException(
-            "nothing can be restored: " + Chain.notReady(generations.getLast()));
+        throw new CommandException("nothing can be restored: " + generations.getLast().notReady());
       }
       return text + archive.unfinished();
     } catch (IOException e) {
@@ -37,8 +37,11 @@ public final class ArchiveReport {
   /** The generations that have had a whole snapshot. */
   private static List<Generation> finished(Archive archive) throws IOException, CommandException {
     List<Generation> finished = new ArrayList<>();
-    for (Generation generation : archive.generations()) {
-      if (generation.complete() || !archive.points(generation).isEmpty()) {
+    List<Long> claims = archive.claims();
+    List<Generation> all = archive.generations();
+    for (Generation generation : all) {
+      if (generation.complete()
+          || !(generation.isLeftOver(claims, all) || archive.points(generation).isEmpty())) {
         finished.add(generation);
       }
     }
@@ -51,7 +54,7 @@ public final class ArchiveReport {
   private static String describe(Generation generation, List<Point> points) {
     Ready ready = generation.ready();
     if (ready == null) {
-      return Chain.notReady(generation) + "\n";
+      return generation.notReady() + "\n";
     }
     Point first = points.getFirst();
     if (first.bytes() == 0) {
@@ -99,7 +102,7 @@ public final class ArchiveReport {
         text.append(generation.name()).append(": ");
         try {
           text.append(verify(archive, generation, progress.step(i, generations.size())));
-        } catch (ArchiveException e) {
+        } catch (ArchiveException | BucketException e) {
           boolean expired =
               generation.complete() && !archive.generation(generation.name()).complete();
           text.append(expired ? "deleted meanwhile" : e.getMessage());
@@ -126,7 +129,7 @@ public final class ArchiveReport {
   private static String verify(Archive archive, Generation generation, Progress progress)
       throws IOException, LogException {
     if (generation.ready() == null) {
-      throw new ArchiveException(Chain.notReady(generation));
+      throw new ArchiveException(generation.notReady());
     }
     List<Point> points = archive.points(generation);
     Chain chain = new Chain(points, points.getLast().revision());

@@ -42,6 +42,15 @@ public final class ArchiveRestore {
   public record Target(Endpoint endpoint, @Nullable SeededMember member) {}
 
   /**
+   * How a store is restored.
+   *
+   * @param bump as in {@link RestoreSource}
+   * @param unattended whether the store must serve without anybody's help
+   * @param silent the last sign of the archive's writer, if the caller has outlasted it
+   */
+  public record Plan(ToLongFunction<Chain> bump, boolean unattended, String silent) {}
+
+  /**
    * Restores a moment, and describes the result.
    *
    * @param at null for the newest state
@@ -53,7 +62,7 @@ public final class ArchiveRestore {
       ArchiveConfig from, @Nullable Moment at, long bump, Target target, Progress progress)
       throws CommandException {
     try (Archive archive = from.open()) {
-      Restored restored = restore(archive, at, _ -> bump, target, progress);
+      Restored restored = restore(archive, at, new Plan(_ -> bump, false, ""), target, progress);
       if (restored == null) {
         throw empty(archive);
       }
@@ -72,11 +81,7 @@ public final class ArchiveRestore {
    * @return null if no snapshot was ever finished
    */
   public static @Nullable Restored restore(
-      Archive archive,
-      @Nullable Moment at,
-      ToLongFunction<Chain> bump,
-      Target target,
-      Progress progress)
+      Archive archive, @Nullable Moment at, Plan plan, Target target, Progress progress)
       throws IOException, LogException, CommandException {
     SeededMember member = target.member();
     if (member == null) {
@@ -85,24 +90,44 @@ public final class ArchiveRestore {
       RestoreTarget.checkNew(member);
     }
     // In this order, the store cannot continue an archive that grows meanwhile.
-    List<MetaRow> notes = ArchiveNotes.restoredFrom(archive);
+    ArchiveEnd end = ArchiveEnd.read(archive);
     Chain chain = Chain.find(archive, at);
     if (chain == null) {
       return null;
     }
-    String warning = at == null ? archive.unfinished() : "";
-    long raised = bump.applyAsLong(chain);
+    String warning = warning(archive, at, chain);
+    long raised = plan.bump.applyAsLong(chain);
+    Point newest = end.newest();
+    boolean whole =
+        at == null
+            || (newest != null
+                && chain.last().name().equals(newest.name())
+                && chain.revision() == newest.revision());
+    List<MetaRow> notes =
+        ArchiveNotes.restoredFrom(
+            end, whole ? Restore.bumped(chain.revision(), raised) : 0, plan.silent);
     Path folder = existing(target.endpoint().spoolFolder());
     try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, progress.firstHalf());
         RestoreTarget store =
             member == null
                 ? RestoreTarget.open(target.endpoint())
                 : RestoreTarget.open(member, image.state() + raised)) {
+      if (plan.unattended) {
+        image.dropSpaceAlarms();
+      }
       for (MetaRow note : notes) {
         store.add(note);
       }
       return new Restored(chain, image.fill(store, raised, progress.secondHalf()), warning);
     }
+  }
+
+  private static String warning(Archive archive, @Nullable Moment at, Chain chain)
+      throws IOException {
+    if (at == null) {
+      return archive.unfinished();
+    }
+    return at.getRevision() > 0 ? "" : chain.clockWarning(archive);
   }
 
   /** A new data directory is made only after the download. */
@@ -136,7 +161,7 @@ public final class ArchiveRestore {
             + ": "
             + bytes
             + " bytes\n"
-            + (at == null ? archive.unfinished() : "");
+            + warning(archive, at, chain);
       }
     } catch (IOException e) {
       throw failure(e);

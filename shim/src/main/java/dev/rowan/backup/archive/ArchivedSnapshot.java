@@ -37,13 +37,19 @@ public final class ArchivedSnapshot implements AutoCloseable {
    * Takes the snapshot of a running store. Its head and time come from the scan that reads the
    * rows.
    *
+   * @param known the fields that don't depend on the snapshot
    * @param folder needs space for the store and for its compressed copy
    */
   public static ArchivedSnapshot take(
-      Store store, Archive archive, String generation, Path folder, InstantSource clock)
+      Store store,
+      Archive archive,
+      String generation,
+      Ready known,
+      Path folder,
+      InstantSource clock)
       throws IOException, LogException {
     Ready.Builder ready =
-        Ready.newBuilder().setVersion(Archive.VERSION).setKey(archive.keys().current());
+        known.toBuilder().setVersion(Archive.VERSION).setKey(archive.keys().current());
     TempFile encoded = TempFile.open(folder, 0);
     try (TempFile plain = TempFile.open(folder, store.maintenance().size().bytesInUse())) {
       Snapshots.write(
@@ -80,7 +86,7 @@ public final class ArchivedSnapshot implements AutoCloseable {
 
   /** Uploads the snapshot, and returns the size of its object. */
   public long upload(Archive archive) throws IOException {
-    archive.bucket().put(generation + "/" + Point.SNAPSHOT, encoded.content());
+    archive.put(generation + "/" + Point.SNAPSHOT, encoded.content());
     return encoded.channel().size();
   }
 

@@ -1,8 +1,12 @@
 package dev.rowan.backup.archive;
 
 import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.Ready;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +28,27 @@ public record Chain(List<Point> points, long revision) {
         archive.points(last.generation()).stream()
             .filter(point -> point.number() <= last.number())
             .toList();
+    return new Chain(points, last.revision());
+  }
+
+  /**
+   * The chain to a point that its writer has archived, as the bucket has it now.
+   *
+   * @throws ArchiveException if that point is missing
+   */
+  public static Chain through(Archive archive, Point last) throws IOException {
+    Generation stored = archive.generation(last.generation().name());
+    if (stored.unreadable() != null) {
+      throw stored.unreadable();
+    }
+    if (stored.ready() == null) {
+      throw new ArchiveException(stored.notReady());
+    }
+    List<Point> points =
+        archive.points(stored).stream().filter(each -> each.number() <= last.number()).toList();
+    if (points.getLast().number() != last.number()) {
+      throw new ArchiveException(last.name() + " is missing");
+    }
     return new Chain(points, last.revision());
   }
 
@@ -63,7 +88,7 @@ public record Chain(List<Point> points, long revision) {
         continue;
       }
       if (other.ready() == null) {
-        throw damaged(archive, other, null, notReady(other));
+        throw unusable(archive, other);
       }
       if (newest != null
           && other.clusterId() != newest.generation().clusterId()
@@ -73,7 +98,51 @@ public record Chain(List<Point> points, long revision) {
                 .formatted(other.name(), newest.generation().name(), archive));
       }
     }
-    return newest == null ? null : to(archive, newest);
+    return newest == null ? null : to(archive, withLaterMeta(archive, generations, newest));
+  }
+
+  /** The writer's generation before may end with later leases or users, at the same revision. */
+  private static Point withLaterMeta(Archive archive, List<Generation> generations, Point newest)
+      throws IOException {
+    Ready ready = newest.generation().ready();
+    Point before =
+        newest.number() == 0 ? lastBefore(archive, generations, newest.generation()) : null;
+    if (ready == null
+        || before == null
+        || before.number() == 0
+        || before.generation().writer() != newest.generation().writer()
+        || before.revision() != newest.revision()) {
+      return newest;
+    }
+    try {
+      long position = Segments.read(archive, before, _ -> {}).after().position();
+      return position > ready.getHead().getPosition() ? before : newest;
+    } catch (ArchiveException | BucketException e) {
+      return newest;
+    }
+  }
+
+  /** The last point without a gap before it, in the generations before one; null for none. */
+  private static @Nullable Point lastBefore(
+      Archive archive, List<Generation> generations, Generation later) throws BucketException {
+    for (Generation generation : generations.reversed()) {
+      if (generation.number() < later.number() && generation.ready() != null) {
+        List<Point> points = archive.points(generation);
+        if (points.getFirst().number() == 0 && points.getFirst().bytes() > 0) {
+          return points.get(new Chain(points, 0).unbroken() - 1);
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Makes the error for a generation without a usable {@code ready}. */
+  static IOException unusable(Archive archive, Generation generation) throws IOException {
+    ArchiveException damaged = damaged(archive, generation, null, generation.notReady());
+    // The bucket may answer later.
+    return generation.unreadable() instanceof BucketException cause
+        ? new BucketException(String.valueOf(damaged.getMessage()), cause)
+        : damaged;
   }
 
   /** After a restore, revisions are used again. The newest generation with the revision counts. */
@@ -93,17 +162,62 @@ public record Chain(List<Point> points, long revision) {
   private static @Nullable Chain atTime(Archive archive, List<Generation> generations, Instant time)
       throws BucketException {
     Point best = null;
-    for (Generation generation : generations) {
+    for (Generation generation : generations.reversed()) {
+      if (best != null && generation.writer() != best.generation().writer()) {
+        break;
+      }
       if (generation.ready() != null && generation.began().isAfter(time)) {
         continue;
       }
       for (Point point : archive.points(generation)) {
-        if (!point.time().isAfter(time) && (best == null || !point.time().isBefore(best.time()))) {
+        if (!point.time().isAfter(time) && (best == null || point.follows(best))) {
           best = point;
         }
       }
     }
     return best == null ? null : to(archive, best);
+  }
+
+  /** Warns if the times of the generations up to this one don't ascend; otherwise empty. */
+  String clockWarning(Archive archive) throws BucketException {
+    Point before = lastBefore(archive, archive.generations(), generation());
+    return before != null && before.time().isAfter(points.getFirst().time().plus(Point.SKEW_MAX))
+        ? "the writer's clock has jumped, so times may be wrong: check the revision\n"
+        : "";
+  }
+
+  /** Says what a listing shows to be missing; null if that is nothing. */
+  public @Nullable String gap() {
+    if (unbroken() > 0 && points.getFirst().bytes() == 0) {
+      return points.getFirst().name() + " is missing";
+    }
+    return unbroken() < points.size() ? missing() : null;
+  }
+
+  /**
+   * Downloads all objects, and checks them as a restore would. It keeps nothing.
+   *
+   * @throws ArchiveException if one is missing or damaged
+   */
+  public void verify(Archive archive, Progress progress) throws IOException {
+    Ready ready = generation().ready();
+    if (ready == null) {
+      throw unusable(archive, generation());
+    }
+    String gap = gap();
+    if (gap != null) {
+      throw new ArchiveException(gap);
+    }
+    archive.checkKey(generation());
+    ArchivedSnapshot.download(archive, points.getFirst(), OutputStream.nullOutputStream());
+    Head head = Segments.decode(ready.getHead());
+    List<Point> segments = points.subList(1, points.size());
+    try (Downloads downloads = new Downloads(archive.bucket(), segments)) {
+      for (Point segment : segments) {
+        head = Segments.readAfter(head, archive, segment, downloads.next(), _ -> {}).after();
+        progress.at(segment.number(), segments.size());
+      }
+    }
   }
 
   public Point last() {
@@ -126,12 +240,8 @@ public record Chain(List<Point> points, long revision) {
   /** Says which object is missing first, for a chain that is broken. */
   String missing() {
     return unbroken() == 0
-        ? notReady(generation())
+        ? generation().notReady()
         : "segment %d of generation %s is missing".formatted(unbroken(), generation().name());
-  }
-
-  static String notReady(Generation generation) {
-    return generation.name() + "/ready is " + (generation.complete() ? "damaged" : "missing");
   }
 
   /**
@@ -142,21 +252,17 @@ public record Chain(List<Point> points, long revision) {
   static ArchiveException damaged(
       Archive archive, Generation generation, @Nullable Point reached, String problem)
       throws IOException {
-    Point last = reached;
+    List<Generation> generations = archive.generations();
+    Point last = reached == null ? lastBefore(archive, generations, generation) : reached;
     if (last == null) {
-      List<Generation> earlier =
-          archive.generations().stream()
-              .filter(other -> other.number() < generation.number() && other.ready() != null)
-              .toList();
-      Point newest = archive.newest(earlier);
-      Chain chain = newest == null ? null : to(archive, newest);
-      last = chain == null ? null : chain.points.get(chain.unbroken() - 1);
+      return new ArchiveException(problem + ". No earlier moment can be restored");
     }
+    // After a jump of the clock, the time may lead to another point.
+    Chain byTime = atTime(archive, generations, last.time());
+    boolean unique = byTime != null && byTime.last().name().equals(last.name());
     return new ArchiveException(
-        last == null
-            ? problem + ". No earlier moment can be restored"
-            : "%s. The last moment before it is %s: restore it with --at %s"
-                .formatted(problem, last, last.timeText()));
+        "%s. The last moment before it is %s: restore it with --at %s"
+            .formatted(problem, last, unique ? last.timeText() : last.revision()));
   }
 
   /** Describes the moment. */

@@ -47,10 +47,12 @@ final class Downloads implements AutoCloseable {
     Point point = points.get(taken++);
     try {
       Optional<InputStream> downloaded = ahead.remove().get();
-      return downloaded.isPresent() ? downloaded.get() : bucket.get(point.name());
+      return downloaded.isPresent()
+          ? downloaded.get()
+          : Download.open(bucket, point.name(), point.bytes());
     } catch (ExecutionException e) {
       // This attempt reports the failure if it lasts.
-      return bucket.get(point.name());
+      return Download.open(bucket, point.name(), point.bytes());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
@@ -59,9 +61,10 @@ final class Downloads implements AutoCloseable {
 
   private Optional<InputStream> small(Point point) throws IOException {
     try (InputStream in = point.bytes() > SMALL_BYTES ? null : bucket.get(point.name())) {
-      return in == null
+      byte[] whole = in == null ? null : in.readNBytes((int) point.bytes());
+      return whole == null || whole.length < point.bytes()
           ? Optional.empty()
-          : Optional.of(new ByteArrayInputStream(in.readNBytes((int) point.bytes())));
+          : Optional.of(new ByteArrayInputStream(whole));
     }
   }
 

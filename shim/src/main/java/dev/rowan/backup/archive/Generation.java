@@ -1,7 +1,9 @@
 package dev.rowan.backup.archive;
 
 import dev.rowan.proto.rowanpb.Ready;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -12,9 +14,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name its number, and the random id of its writer
  * @param complete whether the object {@code ready} exists
- * @param ready null if that object is missing or damaged
+ * @param ready null if that object is missing, damaged or unreadable
+ * @param unreadable why the bucket or this version can't read it; otherwise null
  */
-public record Generation(String name, boolean complete, @Nullable Ready ready) {
+public record Generation(
+    String name, boolean complete, @Nullable Ready ready, @Nullable IOException unreadable) {
+
   static final Pattern NAME = Pattern.compile("[0-9]{6,18}-[0-9a-f]{16}");
 
   /** Makes the name of a generation. */
@@ -38,6 +43,20 @@ public record Generation(String name, boolean complete, @Nullable Ready ready) {
 
   public long writer() {
     return writer(name);
+  }
+
+  /** Whether this is the rest of a deletion, which begins with the claim and {@code ready}. */
+  public boolean isLeftOver(List<Long> claims, List<Generation> all) {
+    return !complete
+        && !claims.contains(number())
+        && all.stream().anyMatch(later -> later.ready != null && later.number() > number());
+  }
+
+  /** Says why a generation without a usable {@code ready} cannot be restored. */
+  public String notReady() {
+    return unreadable != null
+        ? String.valueOf(unreadable.getMessage())
+        : name + "/" + Archive.READY + " is " + (complete ? "damaged" : "missing");
   }
 
   /** The id of its store; 0 if that is unknown. */

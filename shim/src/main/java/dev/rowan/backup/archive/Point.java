@@ -1,6 +1,7 @@
 package dev.rowan.backup.archive;
 
 import dev.rowan.backup.bucket.Bucket;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param bytes the size of its object
  */
 public record Point(Generation generation, int number, long revision, Instant time, long bytes) {
+  /** Clocks that differ by more have jumped. */
+  public static final Duration SKEW_MAX = Duration.ofMinutes(1);
+
   static final String SNAPSHOT = "snapshot";
 
   private static final Pattern SEGMENT =
@@ -51,6 +55,16 @@ public record Point(Generation generation, int number, long revision, Instant ti
     } catch (DateTimeParseException e) {
       return null;
     }
+  }
+
+  /** Whether this is a later state. A writer's generations overlap, so its revisions decide. */
+  boolean follows(Point other) {
+    if (generation.writer() == other.generation.writer() && revision != other.revision) {
+      return revision > other.revision;
+    }
+    return generation.number() == other.generation.number()
+        ? number > other.number
+        : generation.number() > other.generation.number();
   }
 
   /** The name of its object. */

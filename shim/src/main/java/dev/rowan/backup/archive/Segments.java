@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes and reads segments field by field, so that only one page of rows is in memory. */
 public final class Segments {
@@ -93,8 +94,19 @@ public final class Segments {
     return archive.read(segment, content -> read(content, segment, rows));
   }
 
+  /** Reads a downloaded segment, which must begin at a head. */
+  static Read readAfter(
+      Head head, Archive archive, Point segment, @Nullable InputStream stored, Rows rows)
+      throws IOException {
+    Read read = archive.read(segment, stored, content -> read(content, segment, rows));
+    if (!read.before().equals(head)) {
+      throw new ArchiveException(segment.name() + " does not continue the object before it");
+    }
+    return read;
+  }
+
   /** Reads a segment, and checks that it has every revision up to the one in its name. */
-  static Read read(InputStream content, Point segment, Rows rows) throws IOException {
+  private static Read read(InputStream content, Point segment, Rows rows) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(content, BUFFER_BYTES);
     int field = next(in);
     check(field == Segment.BEFORE_FIELD_NUMBER, "it has no beginning");

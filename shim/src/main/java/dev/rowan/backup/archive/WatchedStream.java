@@ -1,6 +1,5 @@
 package dev.rowan.backup.archive;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -12,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatchedStream extends InputStream {
   private final Source source;
-  private final long bytesMin;
+
   private @Nullable InputStream in;
-  private long bytes;
+
   private boolean failed;
 
   /** Opens the stream at the first read. */
@@ -22,14 +21,8 @@ final class WatchedStream extends InputStream {
     InputStream open() throws IOException;
   }
 
-  /**
-   * Watches a stream.
-   *
-   * @param bytesMin an earlier end is a failure
-   */
-  WatchedStream(Source source, long bytesMin) {
+  WatchedStream(Source source) {
     this.source = source;
-    this.bytesMin = bytesMin;
   }
 
   boolean failed() {
@@ -49,10 +42,6 @@ final class WatchedStream extends InputStream {
         in = source.open();
       }
       int read = in.readNBytes(buffer, offset, length);
-      bytes += read;
-      if (read < length && bytes < bytesMin) {
-        throw new EOFException("it ended after " + bytes + " of " + bytesMin + " bytes");
-      }
       return read == 0 && length > 0 ? -1 : read;
     } catch (IOException | RuntimeException e) {
       failed = true;

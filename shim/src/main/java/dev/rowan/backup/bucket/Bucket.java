@@ -12,6 +12,11 @@ public interface Bucket extends AutoCloseable {
   /** Creates the place for the objects if that is Rowan's job. */
   default void prepare() throws BucketException {}
 
+  /** Where the disk that holds the objects is mounted; empty if there is none. */
+  default String mountPoint() throws BucketException {
+    return "";
+  }
+
   /**
    * Stores an object, or replaces it. On return it is durable. Nobody ever sees a part of it. After
    * a failure it may exist, or appear later.
@@ -25,7 +30,12 @@ public interface Bucket extends AutoCloseable {
   void putIfAbsent(String name, ByteSource content) throws BucketException;
 
   /** Opens an object; null if it doesn't exist. */
-  @Nullable InputStream get(String name) throws BucketException;
+  default @Nullable InputStream get(String name) throws BucketException {
+    return get(name, 0);
+  }
+
+  /** Opens an object at an offset; null if it doesn't exist. */
+  @Nullable InputStream get(String name, long from) throws BucketException;
 
   /**
    * Lists the objects and folders directly in a folder, in any order.

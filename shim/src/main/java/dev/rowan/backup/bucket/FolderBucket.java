@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class FolderBucket implements Bucket {
   private static final String UPLOAD = "rowan-upload-";
   private static final String PART = ".part";
+  private static final String DEVICE = "unix:dev";
 
   /** Bytes between two syncs. More at once would delay commits on the same disk. */
   private static final long UNSYNCED_BYTES = 4L << 20;
@@ -130,9 +131,25 @@ final class FolderBucket implements Bucket {
   }
 
   @Override
-  public @Nullable InputStream get(String name) throws BucketException {
+  public String mountPoint() throws BucketException {
     try {
-      return Files.newInputStream(root.resolve(name));
+      Path mount = root.toRealPath();
+      Object device = Files.getAttribute(mount, DEVICE);
+      for (Path above = mount.getParent();
+          above != null && Files.getAttribute(above, DEVICE).equals(device);
+          above = above.getParent()) {
+        mount = above;
+      }
+      return mount.toString();
+    } catch (IOException e) {
+      throw failure("read", "", e);
+    }
+  }
+
+  @Override
+  public @Nullable InputStream get(String name, long from) throws BucketException {
+    try {
+      return Channels.newInputStream(FileChannel.open(root.resolve(name)).position(from));
     } catch (IOException e) {
       if (isAbsent(e)) {
         return null;

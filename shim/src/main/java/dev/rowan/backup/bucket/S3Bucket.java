@@ -7,6 +7,7 @@ import dev.rowan.pem.PemFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,7 +15,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
@@ -24,7 +24,7 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.HttpStatusCode;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -43,7 +43,10 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
-/** A bucket in S3, or in a server with its API. No other class loads the AWS SDK. */
+/**
+ * A bucket in S3, or in a server with its API. Only this class and its HTTP client load the AWS
+ * SDK.
+ */
 final class S3Bucket implements Bucket {
   /** Larger objects are uploaded in parts of this size. */
   private static final long PART_BYTES = 16L << 20;
@@ -51,12 +54,13 @@ final class S3Bucket implements Bucket {
   /** S3's limit of parts in one object. */
   private static final int PARTS_MAX = 10_000;
 
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
-
   /** Ends an upload that the server stopped reading. One part then needs 0.5 Mbit/s. */
   private static final Duration REQUEST_MAX = Duration.ofMinutes(5);
 
+  /** The pause after a failure of the network or the server. */
+  private static final Duration PAUSE = Duration.ofSeconds(3);
+
+  private static final int PARTIAL_CONTENT = 206;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int NOT_IMPLEMENTED = 501;
@@ -119,18 +123,13 @@ final class S3Bucket implements Bucket {
     }
   }
 
-  private UrlConnectionHttpClient.Builder http() throws IOException {
-    UrlConnectionHttpClient.Builder http =
-        UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(SILENCE_MAX);
-    if (config.caFile() != null) {
-      try {
-        TrustManager[] trust = {PemFiles.issuers(config.caFile())};
-        http.tlsTrustManagersProvider(() -> trust);
-      } catch (GeneralSecurityException e) {
-        throw new IOException(e.getMessage(), e);
-      }
+  private SdkHttpClient.Builder<?> http() throws IOException {
+    Path authorities = config.caFile();
+    try {
+      return new AwsHttp.Builder(authorities == null ? null : PemFiles.issuers(authorities));
+    } catch (GeneralSecurityException e) {
+      throw new IOException(e.getMessage(), e);
     }
-    return http;
   }
 
   private interface Call<T> {
@@ -148,9 +147,12 @@ final class S3Bucket implements Bucket {
     try {
       return call.with(client(), key);
     } catch (S3Exception e) {
-      throw new BucketException(explain(e, what), e);
+      boolean passes = e.statusCode() >= HttpStatusCode.INTERNAL_SERVER_ERROR;
+      throw new BucketException(explain(e, what), e, passes ? PAUSE : Duration.ZERO);
+    } catch (BucketException e) {
+      throw e;
     } catch (SdkException | IOException | UncheckedIOException e) {
-      throw new BucketException(explain(String.valueOf(e.getMessage()), what), e);
+      throw new BucketException(explain(String.valueOf(e.getMessage()), what), e, PAUSE);
     }
   }
 
@@ -166,6 +168,7 @@ final class S3Bucket implements Bucket {
       return "there is no bucket " + bucket + ": create it" + answer;
     }
     return e.statusCode() == HttpStatusCode.FORBIDDEN
+            && (code.isEmpty() || code.equals("AccessDenied"))
         ? "the credentials lack the permission " + what + answer
         : what + " failed" + answer;
   }
@@ -286,18 +289,39 @@ final class S3Bucket implements Bucket {
   }
 
   @Override
-  public @Nullable InputStream get(String name) throws BucketException {
+  public @Nullable InputStream get(String name, long from) throws BucketException {
     return this.<Optional<InputStream>>call(
             "GetObject",
             name,
             (s3, key) -> {
               try {
-                return Optional.of(s3.getObject(each -> each.bucket(bucket).key(key)));
+                return Optional.of(open(s3, key, from));
               } catch (NoSuchKeyException e) {
                 return Optional.empty();
               }
             })
         .orElse(null);
+  }
+
+  private InputStream open(S3Client s3, String key, long from) throws IOException {
+    String range = from == 0 ? null : "bytes=" + from + "-";
+    var content = s3.getObject(each -> each.bucket(bucket).key(key).range(range));
+    if (content.response().sdkHttpResponse().statusCode() != PARTIAL_CONTENT) {
+      content.skipNBytes(from);
+    }
+    return content;
+  }
+
+  /** The SDK takes any document for an empty listing, also a server's list of its buckets. */
+  private void checkListing(ListObjectsV2Response page) throws BucketException {
+    // The alias of an access point is answered with the bucket's own name.
+    boolean alias = bucket.endsWith("-s3alias") || bucket.endsWith("--ol-s3");
+    if (page.name() == null || !(alias || page.name().equals(bucket))) {
+      throw new BucketException(
+          "the server's answer is no listing of the bucket %s. Check --backup-s3-endpoint%s"
+              .formatted(bucket, config.pathStyle() ? "" : ", and set --backup-s3-path-style"),
+          null);
+    }
   }
 
   @Override
@@ -310,6 +334,7 @@ final class S3Bucket implements Bucket {
           int skipped = prefix.length();
           var request = ListObjectsV2Request.builder().bucket(bucket).prefix(prefix).delimiter("/");
           for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request.build())) {
+            checkListing(page);
             page.contents()
                 .forEach(
                     each -> entries.add(new Entry(each.key().substring(skipped), each.size())));

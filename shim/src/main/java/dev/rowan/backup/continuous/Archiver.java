@@ -7,13 +7,14 @@ import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.proto.rowanpb.LastWrite;
+import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
 import dev.rowan.store.compaction.Pruner;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
@@ -21,15 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The work of a continuous backup, in two steps that {@link Backups} repeats on a thread each.
- * {@link #archiveChanges} uploads a segment. {@link #keepUp} does whatever takes longer: snapshots,
- * the retention and drills. Neither throws: a failure goes to the {@link BackupStatus}.
+ * The work of a continuous backup, in three steps that {@link Backups} repeats on a thread each.
+ * {@link #archiveChanges} uploads a segment, and {@link #beat} a sign of life. {@link #keepUp} does
+ * whatever takes longer: snapshots, the retention and drills. None throws: a failure goes to the
+ * {@link BackupStatus}.
  */
 final class Archiver {
+
   private static final Logger log = LoggerFactory.getLogger(Archiver.class);
 
-  /** Time between two looks for a later writer, and between two attempts after a refusal. */
-  private static final Duration FENCE_PERIOD = Duration.ofMinutes(1);
+  /** Time between two looks at the current generation, and between two attempts after a refusal. */
+  static final Duration FENCE_PERIOD = Duration.ofMinutes(1);
 
   private static final Duration RETENTION_PERIOD = Duration.ofHours(1);
 
@@ -45,11 +48,14 @@ final class Archiver {
   private final GenerationWriter.Shared shared;
   private final Store store;
   private final Archive archive;
-  private final InstantSource clock;
+  private final Clocks clocks;
+  private final Seat seat;
   private final BackupStatus status;
+  private final Heartbeat heartbeat;
   private final Fence fence;
+  private final Driller driller;
+  private final Checks checks;
 
-  private final Due permissions;
   private final Due snapshot;
   private final Due retention;
   private final Due drill;
@@ -61,9 +67,11 @@ final class Archiver {
   /** The generation that got the last segment. Guarded by this object. */
   private @Nullable GenerationWriter writing;
 
-  // Used by keepUp.
+  /** The number of the last claim. Used by keepUp. */
   private long claimed;
-  private boolean permitted;
+
+  /** Whether the wait for another writer was logged. Used by keepUp. */
+  private boolean waited;
 
   private volatile boolean stopping;
 
@@ -73,18 +81,27 @@ final class Archiver {
    * @param writeSoon asks for a call of {@link #archiveChanges}. Must not block
    */
   Archiver(
-      Store store, Archive archive, BackupConfig config, InstantSource clock, Runnable writeSoon) {
+      Store store,
+      Archive archive,
+      BackupConfig config,
+      Clocks clocks,
+      Seat seat,
+      Runnable writeSoon) {
     this.store = store;
     this.archive = archive;
-    this.clock = clock;
-    this.status = new BackupStatus(clock, store.leadership()::leads);
-    this.shared = new GenerationWriter.Shared(store, archive, config, clock, status, writeSoon);
-    this.fence = new Fence(store, archive);
-    permissions = new Due(clock);
-    snapshot = new Due(clock);
-    retention = new Due(clock);
-    drill = new Due(clock);
-    fenceCheck = new Due(clock);
+    this.clocks = clocks;
+    this.seat = seat;
+    status = new BackupStatus(clocks, seat.leads());
+    heartbeat = new Heartbeat(archive, clocks);
+    shared =
+        new GenerationWriter.Shared(store, archive, config, clocks, status, heartbeat, writeSoon);
+    fence = new Fence(shared, seat);
+    driller = new Driller(shared, (_, _) -> checkRunning());
+    checks = new Checks(shared, retryPause(config));
+    snapshot = new Due(clocks);
+    retention = new Due(clocks);
+    drill = new Due(clocks);
+    fenceCheck = new Due(clocks);
   }
 
   BackupStatus status() {
@@ -92,19 +109,26 @@ final class Archiver {
   }
 
   /** The pause before a failed call of the bucket is repeated. */
-  Duration retryPause() {
-    Duration interval = shared.config().interval();
-    return interval.compareTo(RETRY_MAX) < 0 ? interval : RETRY_MAX;
+  static Duration retryPause(BackupConfig config) {
+    return config.interval().compareTo(RETRY_MAX) < 0 ? config.interval() : RETRY_MAX;
   }
 
-  private interface Work {
+  interface Work {
     void run() throws IOException, LogException, CommandException;
   }
 
   private boolean attempt(BackupTask task, Work work) {
+    boolean done = tried(task, work);
+    if (done) {
+      status.succeeded(task);
+    }
+    return done;
+  }
+
+  /** Reports a failure, but no success. */
+  private boolean tried(BackupTask task, Work work) {
     try {
       work.run();
-      status.succeeded(task);
       return true;
     } catch (IOException | LogException | CommandException | RuntimeException e) {
       if (!stopping || task == BackupTask.SEGMENT) {
@@ -127,7 +151,7 @@ final class Archiver {
       return true;
     }
     // A former leader ends its generation with what it has. All of that is committed.
-    boolean last = !store.leadership().leads();
+    boolean last = !seat.isLeading();
     boolean written = attempt(BackupTask.SEGMENT, () -> write(writer));
     if (last) {
       writer.end();
@@ -146,11 +170,10 @@ final class Archiver {
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
       if (fenceCheck.isDue()) {
-        fence.check(writer.generation().name());
-        fenceCheck.after(FENCE_PERIOD);
+        check(writer);
       }
       writer.write();
-    } catch (ArchiveException | LogException.Corrupt e) {
+    } catch (LogException.Corrupt e) {
       writer.end();
       throw e;
     } catch (LogException.Pruned e) {
@@ -159,6 +182,27 @@ final class Archiver {
           .addKeyValue("generation", writer.generation().name())
           .addKeyValue("revision", writer.archived().head().revision())
           .log("changes were pruned before they were archived; a new generation begins");
+    }
+  }
+
+  /** Checks that a restore would still choose the generation, and find its objects. */
+  private void check(GenerationWriter writer) throws IOException {
+    try {
+      fence.check(writer.generation().name());
+      writer.checkStored();
+      fenceCheck.after(FENCE_PERIOD);
+    } catch (ArchiveException e) {
+      writer.lose();
+      throw e;
+    }
+  }
+
+  /** Shows that this process still writes the archive. */
+  void beat() {
+    if (!seat.isLeading() && !isWriting()) {
+      var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
+    } else if (heartbeat.isHolding()) {
+      var _ = attempt(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
     }
   }
 
@@ -172,30 +216,31 @@ final class Archiver {
 
   /** Does the long work that is due. */
   void keepUp() {
-    if (!permitted && permissions.isDue()) {
-      permitted =
-          attempt(
-              BackupTask.PERMISSIONS,
-              () -> Permissions.check(archive, store.identity().memberId()));
-      permissions.after(retryPause());
+    if (!tried(BackupTask.SNAPSHOT, fence::begin)) {
+      return;
     }
-    if (!store.leadership().leads()) {
+    if (checks.isPermissionsDue()) {
+      var _ = attempt(BackupTask.PERMISSIONS, checks::permissions);
+    }
+    if (!seat.isLeading()) {
       follow();
       return;
     }
     GenerationWriter writer = newest;
     if ((writer == null || writer.isEnded() || writer.isFull()) && snapshot.isDue()) {
-      var _ = attempt(BackupTask.SNAPSHOT, this::beginGeneration);
+      var _ = tried(BackupTask.SNAPSHOT, this::beginGeneration);
     }
-    writer = newest;
-    if (writer == null || writer.isEnded() || stopping) {
+    GenerationWriter current = newest;
+    if (current == null || current.isEnded() || stopping) {
       return;
     }
     if (retention.isDue()) {
-      expire();
+      expire(claimed);
     }
     if (drill.isDue()) {
-      drillIfDue(writer);
+      drill.after(FENCE_PERIOD);
+      var _ =
+          tried(BackupTask.DRILL, () -> drill.after(driller.run(current, this::archiveChanges)));
     }
   }
 
@@ -204,123 +249,144 @@ final class Archiver {
       shared.writeSoon().run();
     }
     status.follow();
+    if (checks.isWriterDue()) {
+      var _ = attempt(BackupTask.WRITER, checks::writer);
+    }
   }
 
   private void beginGeneration() throws IOException, LogException {
-    Duration pause = retryPause();
+    snapshot.after(retryPause(shared.config()));
+    Fence.Offer offer;
     try {
-      String name = claim();
-      // The files of an interrupted snapshot go first, so that a crash loop leaves at most one.
-      expire();
-      Pruner.Hold hold = store.pruner().hold("backup", shared.holdMax());
-      Instant began = clock.instant();
-      try (var taken =
-          ArchivedSnapshot.take(store, archive, name, shared.config().folder(), clock)) {
-        Duration took = Duration.between(began, clock.instant()).abs();
-        pause = pause.plus(took.multipliedBy(SNAPSHOT_PAUSE_FACTOR));
-        hold.advance(taken.ready().getHead().getRevision());
-        hold.yieldTo(shared.writeSoon());
-        upload(name, taken);
-        // The old generation reaches past the snapshot, so that no revision lies between the two.
-        var _ = archiveChanges();
-        takeOver(new Generation(name, true, taken.ready()), hold, began);
-        pause = retryPause();
-      } catch (IOException | LogException | RuntimeException e) {
-        hold.close();
-        throw e;
-      }
+      offer = fence.examine();
     } catch (ArchiveException e) {
-      pause = FENCE_PERIOD;
+      snapshot.after(FENCE_PERIOD);
       throw e;
-    } finally {
-      snapshot.after(pause);
     }
-  }
-
-  private String claim() throws IOException, LogException {
-    Fence.Claimed claim = fence.claim();
-    claimed = Generation.number(claim.generation());
-    Point before = claim.newest();
+    Point before = offer.end().newest();
     if (newest == null && before != null) {
       // In a crash loop, the lag must not begin at 0 with each start.
-      status.setArchivedAt(before.time());
+      status.lagAtLeast(Duration.between(before.time(), clocks.now()));
     }
-    return claim.generation();
+    if (offer.writer() == Liveness.Verdict.UNKNOWN) {
+      if (!waited) {
+        log.atInfo()
+            .addKeyValue("archive", archive)
+            .log("waiting to see whether the archive's last writer still runs");
+      }
+      waited = true;
+      snapshot.after(shared.config().pulse());
+      return;
+    }
+    try {
+      if (offer.writer() == Liveness.Verdict.SILENT) {
+        throw new IOException(
+            archive + " takes no writes, so nothing shows whether its last writer runs");
+      }
+      begin(offer);
+      status.succeeded(BackupTask.SNAPSHOT);
+    } catch (IOException e) {
+      // The bucket may be full.
+      if (!(e instanceof ArchiveException) && !stopping) {
+        expire(offer.end().highest() + 1);
+      }
+      throw e;
+    }
   }
 
-  private void upload(String name, ArchivedSnapshot taken) throws IOException {
-    status.addUploaded(taken.upload(archive));
-    fence.check(name);
-    archive.put(name, taken.ready());
+  private void begin(Fence.Offer offer) throws IOException, LogException {
+    String name = fence.claim(offer);
+    claimed = Generation.number(name);
+    // The files of an interrupted snapshot go first, so that a crash loop leaves at most one.
+    var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
+    Pruner.Hold hold = store.pruner().hold("backup", shared.holdMax());
+    long began = clocks.millis();
+    Duration pause = retryPause(shared.config());
+    try (var taken =
+        ArchivedSnapshot.take(
+            store, archive, name, inherited(offer), shared.config().folder(), clocks.wall())) {
+      pause = pause.plus(clocks.since(began).multipliedBy(SNAPSHOT_PAUSE_FACTOR));
+      hold.advance(taken.ready().getHead().getRevision());
+      hold.yieldTo(shared.writeSoon());
+      status.addUploaded(taken.upload(archive));
+      fence.check(name);
+      // Moments before this one may expire once it is old enough, so it must not be too early.
+      Ready ready = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis()).build();
+      archive.put(name, ready);
+      // The old generation reaches past the snapshot, so that no revision lies between the two.
+      var _ = archiveChanges();
+      takeOver(
+          new GenerationWriter(shared, new Generation(name, true, ready, null), hold, began),
+          began);
+    } catch (IOException | LogException | RuntimeException e) {
+      hold.close();
+      snapshot.after(pause);
+      throw e;
+    }
   }
 
-  private void takeOver(Generation generation, Pruner.Hold hold, Instant began) {
+  private static Ready inherited(Fence.Offer offer) {
+    LastWrite last = offer.end().lastWrite();
+    return last == null
+        ? Ready.getDefaultInstance()
+        : Ready.newBuilder()
+            .setInherited(last)
+            .setInheritedRevision(offer.inheritedRevision())
+            .build();
+  }
+
+  private void takeOver(GenerationWriter writer, long began) {
     GenerationWriter before = newest;
     if (before == null || before.isEnded()) {
       status.setArchivedAt(began);
-      drill.after(shared.config().interval().multipliedBy(DRILL_AFTER_INTERVALS));
+      heartbeat.setNewest(writer.archived().point().name());
     }
-    newest = new GenerationWriter(shared, generation, hold);
-    if (before != null) {
+    newest = writer;
+    if (before == null) {
+      drill.after(shared.config().interval().multipliedBy(DRILL_AFTER_INTERVALS));
+    } else {
       before.end();
+      driller.setEnded(before);
+      drill.after(Duration.ZERO);
     }
     shared.writeSoon().run();
     retention.after(Duration.ZERO);
-    Ready ready = Objects.requireNonNull(generation.ready());
+    Ready ready = Objects.requireNonNull(writer.generation().ready());
     log.atInfo()
         .addKeyValue("archive", archive)
-        .addKeyValue("generation", generation.name())
+        .addKeyValue("generation", writer.generation().name())
         .addKeyValue("revision", ready.getHead().getRevision())
         .addKeyValue("bytes", ready.getBytes())
         .log("began a generation of the backup");
   }
 
-  private void expire() {
-    Instant from = clock.instant().minus(shared.config().retention());
-    boolean done = attempt(BackupTask.RETENTION, () -> Expiry.run(archive, claimed, from, status));
-    retention.after(done ? RETENTION_PERIOD : FENCE_PERIOD);
-  }
-
-  private void drillIfDue(GenerationWriter writer) {
-    drill.after(FENCE_PERIOD);
-    try {
-      Duration left = Drills.read(archive.bucket()).untilNext(clock.instant());
-      if (left.isPositive()) {
-        drill.after(left);
-      } else if (archiveChanges() && !writer.isEnded()) {
-        drill(writer);
-      }
-    } catch (IOException | LogException | CommandException | RuntimeException e) {
-      if (!stopping) {
-        status.failed(BackupTask.DRILL, e);
-      }
-    }
-  }
-
-  private void drill(GenerationWriter writer) throws IOException, LogException, CommandException {
-    Instant began = clock.instant();
-    String generation = writer.generation().name();
-    GenerationWriter.Archived end = writer.archived();
-    Drill prepared = Drill.prepare(store, archive, end);
-    if (prepared == null) {
-      return;
-    }
-    new Drills.Mark(began, generation, false).put(archive.bucket());
-    try {
-      prepared.run(shared.config().folder(), (_, _) -> checkRunning());
-    } catch (ArchiveException e) {
-      // Further segments would be useless.
-      writer.end();
-      throw e;
-    }
-    new Drills.Mark(began, generation, true).put(archive.bucket());
-    status.setGoodDrill(began);
-    status.succeeded(BackupTask.DRILL);
-    log.atInfo()
-        .addKeyValue("generation", generation)
-        .addKeyValue("revision", end.head().revision())
-        .addKeyValue("millis", Duration.between(began, clock.instant()).toMillis())
-        .log("a drill restored the archive, and it equals the store");
+  /**
+   * Deletes what has expired, and checks the rest.
+   *
+   * @param own as for {@link Expiry}
+   */
+  private void expire(long own) {
+    retention.after(FENCE_PERIOD);
+    var _ =
+        attempt(
+            BackupTask.RETENTION,
+            () -> {
+              Expiry expiry = new Expiry(archive, own);
+              var _ = attempt(BackupTask.KEY, () -> Audit.checkKeys(archive, expiry.kept()));
+              var _ =
+                  attempt(
+                      BackupTask.AUDIT, () -> Audit.checkObjects(archive, expiry.kept(), status));
+              Drills drills = Drills.read(archive.bucket(), clocks.now());
+              Drills.Mark passed = drills.lastPassed();
+              status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
+              int before = expiry.kept().size();
+              expiry.deleteExpired(
+                  passed == null ? null : passed.generation(),
+                  heartbeat.runningMillis() - shared.config().retention().toMillis());
+              drills.deleteOld(archive.bucket());
+              // After a deletion, the checks run again on what is left.
+              retention.after(expiry.kept().size() < before ? Duration.ZERO : RETENTION_PERIOD);
+            });
   }
 
   private void checkRunning() {
@@ -338,6 +404,14 @@ final class Archiver {
   boolean isWriting() {
     GenerationWriter writer = newest;
     return writer != null && !writer.isEnded();
+  }
+
+  /** Uploads the last changes, and says that the archive is free. Returns whether it has them. */
+  boolean finish() {
+    boolean whole = archiveChanges() && (isWriting() || !seat.isLeading());
+    Pulse.State state = seat.shared() ? Pulse.State.YIELDED : Pulse.State.STOPPED;
+    var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));
+    return whole;
   }
 
   /** Releases the hold and the temporary file. */

@@ -7,7 +7,6 @@ import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -26,24 +25,24 @@ public final class BackupStatus {
   /** Time between two log lines about a task that keeps failing. */
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
-  private final InstantSource clock;
+  private final Clocks clocks;
   private final BooleanSupplier leads;
   private final Map<BackupTask, Long> failures = new EnumMap<>(BackupTask.class);
   private final Map<BackupTask, Failure> failing = new EnumMap<>(BackupTask.class);
 
-  /** The archive has every write from before this time. */
-  private Instant archivedAt;
+  /** The archive has every write from before this time, by the monotonic clock. */
+  private long archivedAt;
 
   private Instant oldest = Instant.EPOCH;
   private Instant goodDrill = Instant.EPOCH;
   private long uploadedBytes;
 
-  private record Failure(String error, Instant logged) {}
+  private record Failure(String error, long logged) {}
 
-  BackupStatus(InstantSource clock, BooleanSupplier leads) {
-    this.clock = clock;
+  BackupStatus(Clocks clocks, BooleanSupplier leads) {
+    this.clocks = clocks;
     this.leads = leads;
-    this.archivedAt = clock.instant();
+    this.archivedAt = clocks.millis();
   }
 
   void failed(BackupTask task, Exception e) {
@@ -60,9 +59,9 @@ public final class BackupStatus {
   /** Returns whether a log line is due. */
   private synchronized boolean countFailure(BackupTask task, String error) {
     failures.merge(task, 1L, Long::sum);
-    Instant now = clock.instant();
+    long now = clocks.millis();
     Failure before = failing.get(task);
-    if (before == null || Duration.between(before.logged, now).abs().compareTo(LOG_INTERVAL) >= 0) {
+    if (before == null || clocks.since(before.logged).compareTo(LOG_INTERVAL) >= 0) {
       failing.put(task, new Failure(error, now));
       return true;
     }
@@ -82,8 +81,8 @@ public final class BackupStatus {
 
   /** Another instance writes the archive, and reports on it. */
   synchronized void follow() {
-    archivedAt = clock.instant();
-    failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS));
+    archivedAt = clocks.millis();
+    failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS, BackupTask.WRITER));
   }
 
   /** The error of a task's last attempt; null if it succeeded. */
@@ -92,8 +91,12 @@ public final class BackupStatus {
     return failure == null ? null : failure.error;
   }
 
-  synchronized void setArchivedAt(Instant time) {
-    archivedAt = time;
+  synchronized void setArchivedAt(long millis) {
+    archivedAt = millis;
+  }
+
+  synchronized void lagAtLeast(Duration lag) {
+    archivedAt = Math.min(archivedAt, clocks.millis() - lag.toMillis());
   }
 
   synchronized void setOldest(Instant time) {
@@ -123,7 +126,7 @@ public final class BackupStatus {
     if (leads.getAsBoolean()) {
       state
           .setWriter(true)
-          .setLagMs(Math.max(0, clock.millis() - archivedAt.toEpochMilli()))
+          .setLagMs(Math.max(0, clocks.millis() - archivedAt))
           .setOldestMs(oldest.toEpochMilli())
           .setGoodDrillMs(goodDrill.toEpochMilli());
     }
@@ -160,6 +163,11 @@ public final class BackupStatus {
         "Bytes of uploaded snapshots and segments.",
         this::uploadedBytes,
         "rowan_backup_uploaded_bytes_total");
+    registerTasks(register);
+  }
+
+  /** Exports only the metrics of tasks. Called once, in place of {@link #register}. */
+  void registerTasks(Registrar register) {
     List<BackupTask> tasks = List.of(BackupTask.values());
     GaugeWithCallback.builder()
         .name("rowan_backup_failing")

@@ -10,7 +10,13 @@ public enum BackupTask {
   SNAPSHOT,
   SEGMENT,
   RETENTION,
-  DRILL;
+  DRILL,
+  /** Shows that the writer runs. The other instances check that there is one. */
+  WRITER,
+  /** Checks that the key file opens every generation. */
+  KEY,
+  /** Checks that the older generations have all their objects. */
+  AUDIT;
 
   /** The name in metrics and log lines. */
   @Override

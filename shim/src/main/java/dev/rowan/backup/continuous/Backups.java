@@ -1,11 +1,12 @@
 package dev.rowan.backup.continuous;
 
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The continuous backup of a store. Its two threads read the log like another instance would, so no
+ * The continuous backup of a store. Its threads read the log like another instance would, so no
  * commit ever waits for the bucket. One thread starts and closes it.
  */
 public final class Backups implements AutoCloseable {
@@ -32,35 +33,49 @@ public final class Backups implements AutoCloseable {
 
   private final Archive archive;
   private final Archiver archiver;
-  private final Duration interval;
+  private final BackupConfig config;
   private final Semaphore segmentWanted = new Semaphore(0);
   private final Semaphore upkeepWanted = new Semaphore(0);
   private final Thread segments;
   private final Thread upkeep;
+  private final Thread pulses;
   private volatile boolean upkeepEnds;
   private volatile boolean segmentsEnd;
 
-  private Backups(Store store, BackupConfig config, Host host) {
+  /** Whether the archive got the last changes. */
+  private volatile boolean saved;
+
+  private Backups(Store store, Endpoint endpoint, BackupConfig config, Host host) {
     archive = config.archive().open();
-    archiver = new Archiver(store, archive, config, InstantSource.system(), segmentWanted::release);
-    interval = config.interval();
+    archiver =
+        new Archiver(
+            store,
+            archive,
+            config,
+            Clocks.SYSTEM,
+            Seat.of(store, endpoint),
+            segmentWanted::release);
+    this.config = config;
+    pulses = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
     upkeep = host.named("rowan-generations", () -> run(this::keepUp, host));
     // A call of the bucket may ignore an interrupt.
     segments.setDaemon(true);
     upkeep.setDaemon(true);
+    pulses.setDaemon(true);
   }
 
   /** Starts the backup of a store that serves no client yet. Doesn't wait for the bucket. */
-  public static Backups start(Store store, BackupConfig config, Host host) {
+  public static Backups start(Store store, Endpoint endpoint, BackupConfig config, Host host) {
     if (config.archive().keys().current().isEmpty()) {
       log.warn("Rowan does not encrypt the backup, which holds all values: set --backup-key-file");
     }
-    Backups backups = new Backups(store, config, host);
+    Backups backups = new Backups(store, endpoint, config, host);
     backups.status().register(host.metrics().register(), config);
     store.threads().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
     backups.segments.start();
     backups.upkeep.start();
+    backups.pulses.start();
     return backups;
   }
 
@@ -88,16 +103,23 @@ public final class Backups implements AutoCloseable {
         long began = System.nanoTime();
         boolean written = archiver.archiveChanges();
         Duration took = Duration.ofNanos(System.nanoTime() - began);
-        await(segmentWanted, written ? interval.minus(took) : archiver.retryPause());
+        await(segmentWanted, written ? config.interval().minus(took) : Archiver.retryPause(config));
       }
-      var _ = archiver.archiveChanges();
+      saved = archiver.finish();
     } finally {
       archiver.end();
     }
   }
 
+  private void beat() throws InterruptedException {
+    while (true) {
+      Thread.sleep(config.pulse());
+      archiver.beat();
+    }
+  }
+
   private void keepUp() throws InterruptedException {
-    Duration period = interval.compareTo(UPKEEP_PERIOD) < 0 ? interval : UPKEEP_PERIOD;
+    Duration period = Comparators.min(config.interval(), UPKEEP_PERIOD);
     do {
       archiver.keepUp();
       await(upkeepWanted, period);
@@ -125,10 +147,10 @@ public final class Backups implements AutoCloseable {
     segmentsEnd = true;
     segmentWanted.release();
     Uninterruptibles.joinUninterruptibly(segments, Duration.ofNanos(end - System.nanoTime()));
-    if (segments.isAlive()) {
+    if (!saved) {
       log.warn("stopped without waiting for the backup, which lacks the last changes");
     }
-    for (Thread thread : List.of(segments, upkeep)) {
+    for (Thread thread : List.of(segments, upkeep, pulses)) {
       thread.interrupt();
       Uninterruptibles.joinUninterruptibly(thread, INTERRUPT_MAX);
     }

@@ -5,7 +5,6 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveImage;
 import dev.rowan.backup.archive.Chain;
-import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.backup.snapshot.CommandException;
@@ -94,6 +93,10 @@ final class Drill {
     }
   }
 
+  long revision() {
+    return head.revision();
+  }
+
   private void readChanges() throws LogException {
     RevisionLog.Changes page = store.log().changesSince(head, Segments.PAGE_ROWS);
     while (page.more()) {
@@ -128,13 +131,7 @@ final class Drill {
 
   private void restore(Endpoint file, Progress progress)
       throws IOException, LogException, CommandException {
-    Generation stored = archive.generation(point.generation().name());
-    List<Point> points =
-        archive.points(stored).stream().filter(each -> each.number() <= point.number()).toList();
-    if (points.isEmpty() || points.getLast().number() != point.number()) {
-      throw new ArchiveException(point.name() + " is missing");
-    }
-    Chain chain = new Chain(points, head.revision());
+    Chain chain = Chain.through(archive, point);
     try (ArchiveImage image = ArchiveImage.download(archive, chain, file.spoolFolder(), progress)) {
       TempFile.checkSpace(file.spoolFolder(), SPACE_FACTOR * image.bytes());
       try (RestoreTarget target = RestoreTarget.open(file)) {

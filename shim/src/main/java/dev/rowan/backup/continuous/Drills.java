@@ -1,36 +1,55 @@
 package dev.rowan.backup.continuous;
 
 import com.google.common.io.ByteSource;
+import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
 import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The record of drills, as empty objects in the archive. It outlives a restart, so a drill that
- * ends the process doesn't run again at each start. Immutable.
+ * ends the process doesn't run again at each start. A jump of the clock only makes drills earlier.
  *
  * @param marks oldest first
  */
-record Drills(List<Mark> marks) {
+record Drills(List<Mark> marks, Instant now) {
+
   private static final String FOLDER = "drills/";
   private static final Pattern NAME =
-      Pattern.compile("([0-9T.]+Z)-([0-9]+-[0-9a-f]{16})-(begun|passed)");
+      Pattern.compile("([0-9T.]+Z)-([0-9]{1,18}-[0-9a-f]{16})-(begun|read|passed|damaged)");
 
-  private static final Duration PERIOD = Duration.ofDays(1);
+  static final Duration PERIOD = Duration.ofDays(1);
   private static final Duration RETRY_AFTER = Duration.ofHours(1);
 
-  /** A drill that has begun, or one that has passed. */
-  record Mark(Instant time, String generation, boolean passed) {
+  enum Kind {
+    BEGUN,
+    /** The generation had ended, and all its objects are whole. */
+    READ,
+    /** The generation's restore equals the store. */
+    PASSED,
+    DAMAGED
+  }
+
+  /** The beginning or an outcome of a drill. All of its marks have the same time. */
+  record Mark(Instant time, String generation, Kind kind) {
     private String name() {
-      return FOLDER + Point.formatTime(time) + "-" + generation + (passed ? "-passed" : "-begun");
+      return FOLDER
+          + Point.formatTime(time)
+          + "-"
+          + generation
+          + "-"
+          + kind.name().toLowerCase(Locale.ROOT);
     }
 
     void put(Bucket bucket) throws BucketException {
@@ -38,40 +57,64 @@ record Drills(List<Mark> marks) {
     }
   }
 
-  static Drills read(Bucket bucket) throws BucketException {
+  static Drills read(Bucket bucket, Instant now) throws BucketException {
     List<Mark> marks = new ArrayList<>();
     for (Bucket.Entry entry : bucket.list(FOLDER)) {
       Matcher parts = NAME.matcher(entry.name());
       Instant time = parts.matches() ? Point.parseTime(parts.group(1)) : null;
       if (time != null) {
-        marks.add(new Mark(time, parts.group(2), parts.group(3).equals("passed")));
+        marks.add(
+            new Mark(time, parts.group(2), Kind.valueOf(parts.group(3).toUpperCase(Locale.ROOT))));
       }
     }
-    marks.sort(Comparator.comparing(Mark::time).thenComparing(Mark::passed));
-    return new Drills(marks);
+    marks.sort(
+        Comparator.comparing(Mark::time).thenComparing(Mark::generation).thenComparing(Mark::kind));
+    return new Drills(marks, now);
+  }
+
+  /** The newest of some marks. One from a clock that was ahead doesn't count. */
+  private @Nullable Mark last(Predicate<Mark> wanted) {
+    return marks.reversed().stream()
+        .filter(mark -> !mark.time.isAfter(now.plus(Point.SKEW_MAX)) && wanted.test(mark))
+        .findFirst()
+        .orElse(null);
   }
 
   @Nullable Mark lastPassed() {
-    return marks.reversed().stream().filter(Mark::passed).findFirst().orElse(null);
+    return last(mark -> mark.kind == Kind.PASSED);
   }
 
-  /** The time until the next drill; zero if it is due. */
-  Duration untilNext(Instant now) {
-    Duration longest = Duration.ZERO;
-    for (Mark mark : marks) {
-      Duration left = Duration.between(now, mark.time.plus(mark.passed ? PERIOD : RETRY_AFTER));
-      // A mark from a clock that was far ahead must not stop drills.
-      if (left.compareTo(longest) > 0 && mark.time.isBefore(now.plus(RETRY_AFTER))) {
-        longest = left;
-      }
-    }
-    return longest;
+  /** The last drill, if it failed or never ended; otherwise null. */
+  @Nullable Mark failed() {
+    Mark last = last(_ -> true);
+    return last != null && (last.kind == Kind.BEGUN || last.kind == Kind.DAMAGED) ? last : null;
   }
 
-  /** Deletes all marks but the newest one and the newest that passed. */
+  /** The time for which no drill runs after a failure; not positive if that is over. */
+  Duration pause() {
+    Mark failed = failed();
+    return failed == null ? Duration.ZERO : Duration.between(now, failed.time.plus(RETRY_AFTER));
+  }
+
+  /** The time since the last drill that passed. */
+  Duration sincePassed() {
+    Mark passed = lastPassed();
+    return passed == null ? PERIOD : Duration.between(passed.time, now);
+  }
+
+  /** The mark of the newest generation that was checked after its end; null for none. */
+  @Nullable Mark lastEnded() {
+    return marks.stream()
+        .filter(mark -> mark.kind == Kind.READ || mark.kind == Kind.DAMAGED)
+        .max(Comparator.comparingLong(mark -> Generation.number(mark.generation)))
+        .orElse(null);
+  }
+
+  /** Deletes the marks that no longer decide anything. */
   void deleteOld(Bucket bucket) throws BucketException {
+    List<@Nullable Mark> needed = Arrays.asList(last(_ -> true), lastPassed(), lastEnded());
     for (Mark mark : marks) {
-      if (!mark.equals(marks.getLast()) && !mark.equals(lastPassed())) {
+      if (!needed.contains(mark)) {
         bucket.delete(mark.name());
       }
     }

@@ -1,26 +1,23 @@
 package dev.rowan.backup.continuous;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 
-/** The time of a task's next run. It is due at first, and if the clock goes back. Any thread. */
+/** The time of a task's next run. It is due at first. Any thread. */
 final class Due {
-  private final InstantSource clock;
-  private Instant from = Instant.EPOCH;
-  private Instant until = Instant.EPOCH;
 
-  Due(InstantSource clock) {
-    this.clock = clock;
+  private final Clocks clocks;
+  private volatile long millis;
+
+  Due(Clocks clocks) {
+    this.clocks = clocks;
+    millis = clocks.millis();
   }
 
-  synchronized boolean isDue() {
-    Instant now = clock.instant();
-    return now.isBefore(from) || !now.isBefore(until);
+  boolean isDue() {
+    return clocks.millis() >= millis;
   }
 
-  synchronized void after(Duration pause) {
-    from = clock.instant();
-    until = from.plus(pause);
+  void after(Duration pause) {
+    millis = clocks.millis() + pause.toMillis();
   }
 }

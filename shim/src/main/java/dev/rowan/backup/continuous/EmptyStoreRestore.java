@@ -2,18 +2,21 @@ package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveRestore;
 import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.Pulse;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,12 +35,27 @@ public final class EmptyStoreRestore {
   private static final long STEADY_RATE = 5;
   private static final Duration PEAK_MAX = Duration.ofHours(1);
 
+  private final BackupConfig config;
   private final ArchiveConfig from;
+  private final Supplier<Archive> opening;
+  private final Clocks clocks;
+  private final Liveness liveness;
+  private final Due look;
   private final BooleanSupplier stopAsked;
   private long loggedNanos = System.nanoTime() - LOG_INTERVAL.toNanos();
 
-  public EmptyStoreRestore(ArchiveConfig from, BooleanSupplier stopAsked) {
-    this.from = from;
+  public EmptyStoreRestore(BackupConfig config, BooleanSupplier stopAsked) {
+    this(config, config.archive()::open, Clocks.SYSTEM, stopAsked);
+  }
+
+  EmptyStoreRestore(
+      BackupConfig config, Supplier<Archive> opening, Clocks clocks, BooleanSupplier stopAsked) {
+    this.config = config;
+    this.from = config.archive();
+    this.opening = opening;
+    this.clocks = clocks;
+    this.liveness = new Liveness(config, clocks);
+    this.look = new Due(clocks);
     this.stopAsked = stopAsked;
   }
 
@@ -53,15 +71,29 @@ public final class EmptyStoreRestore {
   /**
    * Restores the newest state into an empty store, if the archive has one.
    *
-   * @return false if the bucket doesn't answer. The store must not begin empty then
+   * @return false if the bucket doesn't answer, or the archive's writer may still run. The store
+   *     must not begin then
    * @throws StartException if the archive is damaged, or the server is to stop
    */
   public boolean attempt(Endpoint store) throws StartException, LogException {
-    try (Archive archive = from.open()) {
+    if (!look.isDue()) {
+      return false;
+    }
+    try (Archive archive = opening.get()) {
+      RestoreTarget.checkEmpty(store);
+      Liveness.Verdict writer = liveness.look(archive, Liveness.Asker.EMPTY);
+      if (writer == Liveness.Verdict.ALIVE || writer == Liveness.Verdict.UNKNOWN) {
+        awaitWriter(writer);
+        return false;
+      }
+      var plan =
+          new ArchiveRestore.Plan(
+              this::begin, true, writer == Liveness.Verdict.GONE ? liveness.sign() : "");
       ArchiveRestore.Restored restored =
           ArchiveRestore.restore(
-              archive, null, this::begin, new ArchiveRestore.Target(store, null), this::progress);
+              archive, null, plan, new ArchiveRestore.Target(store, null), this::progress);
       if (restored == null) {
+        proveNoBackup(archive);
         log.atWarn()
             .addKeyValue("archive", from)
             .log("the archive has no backup; a new store begins");
@@ -102,13 +134,46 @@ public final class EmptyStoreRestore {
     }
   }
 
+  /** A second store would lack the writes that the first one still takes. */
+  private void awaitWriter(Liveness.Verdict writer) {
+    look.after(config.pulse());
+    if (!isLogDue()) {
+      return;
+    }
+    if (writer == Liveness.Verdict.ALIVE) {
+      log.atError()
+          .addKeyValue("archive", from)
+          .log(
+              "another store that runs writes to the archive; the start waits. Stop that store, or restore a copy with rowan restore");
+    } else {
+      log.atInfo()
+          .addKeyValue("archive", from)
+          .log("waiting to see whether the archive's last writer still runs");
+    }
+  }
+
+  /** A first writer may have ended before its first snapshot. Then its pulse says so. */
+  private static void proveNoBackup(Archive archive) throws IOException {
+    Permissions.proveListing(archive);
+    Pulse pulse = archive.pulse();
+    boolean never =
+        pulse == null
+            ? archive.claims().isEmpty() && archive.generations().isEmpty()
+            : pulse.getNewest().isEmpty();
+    if (!never || !archive.bucket().list("drills/").isEmpty()) {
+      throw new ArchiveException(
+          archive
+              + " has had a backup, which is missing now. To begin an empty store, delete the rest of the archive");
+    }
+  }
+
   private long begin(Chain chain) {
     log.atInfo()
         .addKeyValue("archive", from)
         .addKeyValue("state", chain)
         .log("the store is empty; restoring it from its archive");
     loggedNanos = System.nanoTime();
-    return bump(Duration.between(chain.last().time(), Instant.now()));
+    return bump(Duration.between(chain.last().time(), clocks.now()));
   }
 
   private void progress(long done, long all) {

@@ -4,114 +4,155 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Claim;
-import java.io.IOException;
+import dev.rowan.proto.rowanpb.Ready;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes whole generations that the retention no longer needs. The newest two stay, and the last
- * one that passed a drill.
+ * one that passed a drill. Ages are running times ({@link Heartbeat}), so no clock shortens them.
+ * It writes nothing, so it works in a full bucket.
  *
- * <p>Each start begins a generation, so a crash loop makes many. A generation is <i>brief</i> if
- * another process began the next one within an hour. Only the first and the last five brief ones
- * stay. They never displace other generations.
+ * <p>Each start begins a generation, so a crash loop makes many. A generation is <i>redundant</i>
+ * if its neighbours begin at the same revision, and another process began the next one within an
+ * hour. Only the first and the last five redundant ones stay.
  */
 final class Expiry {
+
   private static final int NEWEST_KEPT = 2;
   private static final Duration BRIEF = Duration.ofHours(1);
-  private static final int BRIEF_KEPT = 5;
+  private static final int REDUNDANT_KEPT = 5;
 
-  private Expiry() {}
+  private final Archive archive;
+  private final List<Long> claims;
 
-  /**
-   * Chooses the generations to delete.
-   *
-   * @param generations oldest first
-   * @param own the number of this writer's newest claim
-   * @param drilled the name of the last generation that passed a drill
-   * @param from the oldest time that must stay restorable
-   */
-  static List<Generation> expired(
-      List<Generation> generations, long own, @Nullable String drilled, Instant from) {
-    List<Generation> ready = generations.stream().filter(each -> each.ready() != null).toList();
-    List<Generation> expired = new ArrayList<>();
-    List<Generation> brief = new ArrayList<>();
-    for (int i = 0; i < ready.size() - NEWEST_KEPT; i++) {
-      Generation generation = ready.get(i);
-      Generation next = ready.get(i + 1);
-      if (generation.name().equals(drilled)) {
-        continue;
-      }
-      if (!next.began().isAfter(from)) {
-        expired.add(generation);
-      } else if (next.writer() != generation.writer()
-          && next.began().isBefore(generation.began().plus(BRIEF))) {
-        brief.add(generation);
-      }
-    }
-    if (brief.size() > 2 * BRIEF_KEPT) {
-      expired.addAll(brief.subList(BRIEF_KEPT, brief.size() - BRIEF_KEPT));
-    }
-    generations.stream()
-        .filter(each -> each.ready() == null && each.number() < own)
-        .forEach(expired::add);
-    return expired;
-  }
+  /** The generations that are left, oldest first. */
+  private final List<Generation> kept;
+
+  private final long own;
+  private @Nullable BucketException failure;
 
   /**
-   * Deletes what has expired, and updates the status. Blocks.
+   * Reads the archive.
    *
-   * @param own as for {@link #expired}
+   * @param own no generation below this number is still being begun
    */
-  static void run(Archive archive, long own, Instant from, BackupStatus status) throws IOException {
-    List<Generation> generations = archive.generations();
-    Drills drills = Drills.read(archive.bucket());
-    Drills.Mark passed = drills.lastPassed();
-    status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
-    List<Generation> kept = new ArrayList<>(generations);
-    try {
-      for (Generation each :
-          expired(generations, own, passed == null ? null : passed.generation(), from)) {
-        if (!mayHoldNewestWrites(archive, each, generations)) {
-          archive.delete(each);
-          kept.remove(each);
-        }
+  Expiry(Archive archive, long own) throws BucketException {
+    this.archive = archive;
+    this.own = own;
+    claims = archive.claims();
+    kept = new ArrayList<>(archive.generations());
+  }
+
+  List<Generation> kept() {
+    return kept;
+  }
+
+  /** Deletes the snapshots that were never finished. That takes few calls. */
+  void deleteUnfinished() throws BucketException {
+    for (Generation each : List.copyOf(kept)) {
+      if (!each.complete() && each.number() < own && archive.points(each).isEmpty()) {
+        delete(each);
       }
-    } finally {
-      status.setOldest(
-          kept.stream()
-              .filter(each -> each.ready() != null)
-              .map(Generation::began)
-              .findFirst()
-              .orElse(Instant.EPOCH));
     }
-    drills.deleteOld(archive.bucket());
-    deleteClaims(archive, own, kept);
-  }
-
-  /** A generation that lost its {@code ready} stays until a later one is finished. */
-  private static boolean mayHoldNewestWrites(
-      Archive archive, Generation generation, List<Generation> all) throws BucketException {
-    return generation.ready() == null
-        && all.stream()
-            .noneMatch(each -> each.ready() != null && each.number() > generation.number())
-        && (generation.complete() || !archive.points(generation).isEmpty());
-  }
-
-  /** Deletes the claims of generations that are gone, and their interrupted uploads. */
-  private static void deleteClaims(Archive archive, long own, List<Generation> kept)
-      throws BucketException {
-    for (long number : archive.claims()) {
+    for (long number : claims) {
       if (number < own && kept.stream().noneMatch(each -> each.number() == number)) {
-        Claim claim = archive.claim(number);
-        if (claim != null) {
-          archive.bucket().abortUploads(claim.getGeneration() + "/");
-        }
-        archive.deleteClaim(number);
+        attempt(() -> deleteClaim(number));
       }
+    }
+    throwFailure();
+  }
+
+  /**
+   * Deletes what has expired. One generation that fails doesn't keep the others.
+   *
+   * @param drilled the name of the last generation that passed a drill
+   * @param fromMillis the oldest running time that must stay restorable
+   */
+  void deleteExpired(@Nullable String drilled, long fromMillis) throws BucketException {
+    List<Generation> ready = kept.stream().filter(each -> each.ready() != null).toList();
+    // The moments before the newest generation that is old enough are needed no more.
+    long needed = 0;
+    long running = 0;
+    for (int i = 0; i <= ready.size() - NEWEST_KEPT; i++) {
+      // A writer that lost the count began again with a lower one.
+      running = Math.max(running, ready(ready.get(i)).getRunningMs());
+      needed = running <= fromMillis ? ready.get(i).number() : needed;
+    }
+    List<Generation> redundant = redundant(ready);
+    for (Generation each : List.copyOf(kept)) {
+      boolean expired =
+          each.number() < needed || redundant.contains(each) || each.isLeftOver(claims, kept);
+      if (expired && !each.name().equals(drilled)) {
+        delete(each);
+      }
+    }
+    deleteUnfinished();
+  }
+
+  private static Ready ready(Generation generation) {
+    return Objects.requireNonNull(generation.ready());
+  }
+
+  private static List<Generation> redundant(List<Generation> ready) {
+    List<Generation> found = new ArrayList<>();
+    for (int i = 1; i < ready.size() - NEWEST_KEPT; i++) {
+      Generation each = ready.get(i);
+      Generation next = ready.get(i + 1);
+      if (isSameState(ready.get(i - 1), each)
+          && isSameState(each, next)
+          && next.writer() != each.writer()
+          && ready(next).getRunningMs() - ready(each).getRunningMs() < BRIEF.toMillis()) {
+        found.add(each);
+      }
+    }
+    return found.size() > 2 * REDUNDANT_KEPT
+        ? found.subList(REDUNDANT_KEPT, found.size() - REDUNDANT_KEPT)
+        : List.of();
+  }
+
+  private static boolean isSameState(Generation one, Generation next) {
+    long revision = ready(one).getHead().getRevision();
+    return one.clusterId() == next.clusterId()
+        && ready(next).getHead().getRevision() == revision
+        && ready(next).getInheritedRevision() == revision;
+  }
+
+  private void delete(Generation generation) {
+    attempt(() -> {
+      archive.delete(generation);
+      kept.remove(generation);
+      archive.bucket().abortUploads(generation.name() + "/");
+    });
+  }
+
+  /** S3 lists no folder for a snapshot whose upload was interrupted. */
+  private void deleteClaim(long number) throws BucketException {
+    Claim claim = archive.claimIfReadable(number);
+    if (claim != null) {
+      archive.bucket().abortUploads(claim.getGeneration() + "/");
+    }
+    archive.deleteClaim(number);
+  }
+
+  private interface Deletion {
+    void run() throws BucketException;
+  }
+
+  private void attempt(Deletion deletion) {
+    try {
+      deletion.run();
+    } catch (BucketException e) {
+      failure = failure == null ? e : failure;
+    }
+  }
+
+  private void throwFailure() throws BucketException {
+    if (failure != null) {
+      throw failure;
     }
   }
 }

@@ -1,223 +1,179 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveEnd;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
-import dev.rowan.backup.archive.Segments;
-import dev.rowan.dialects.Head;
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.apply.Command;
 import java.io.IOException;
-import java.security.SecureRandom;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this store may write to the archive, and notices a later writer. It fences the
- * archive, not the stores: a refused store keeps serving. Any thread; blocks.
+ * archive, not the stores: a refused store keeps serving, and asks again. Blocks.
  *
- * <pre>
- * the archive                                   this store
- * has no finished snapshot                      claims
- * is as this store's restore found it           claims
- * has another cluster id                        is foreign or empty, and refused
- * has writes that this store lacks              is stale, and refused for good
- * was claimed by a copy of this SQLite file     is refused until its next start
- * otherwise                                     claims
- * </pre>
+ * <p>A store gets the archive if it has the last write ({@link Succession}) and the writer is gone
+ * ({@link Liveness}). A store that was taken for dead gets its archive back while clients write to
+ * it and none has written to its replacement.
  */
 final class Fence {
-  /** The archive's newest rows that are compared with the store's. */
-  private static final int COMPARED_ROWS = 4;
-
-  private static final String ADVICE =
-      ". Restore the archive into an empty store, or give this store another --backup-url";
 
   private final Store store;
-  private final RevisionLog log;
   private final Archive archive;
-  private final long writer = new SecureRandom().nextLong();
+  private final BackupConfig config;
+  private final Heartbeat heartbeat;
+  private final Succession succession;
+  private final Liveness liveness;
+  private final long place;
 
-  /** The head before the first client could write. */
-  private final Head opened;
-
-  private volatile boolean superseded;
-
-  /** Of the last attempt to claim. Used by the one thread that claims. */
+  /** Of the last attempt to claim. */
   private long number;
 
-  Fence(Store store, Archive archive) {
-    this.store = store;
-    this.log = store.log();
-    this.archive = archive;
-    this.opened = store.state().head();
+  Fence(GenerationWriter.Shared shared, Seat seat) {
+    this.store = shared.store();
+    this.archive = shared.archive();
+    this.config = shared.config();
+    this.heartbeat = shared.heartbeat();
+    this.succession = new Succession(store, archive, heartbeat.writer, seat.shared());
+    this.liveness = new Liveness(config, shared.clocks());
+    this.place = seat.place();
   }
 
   /**
-   * A generation that this process may write.
+   * An archive that this store may continue once its writer is gone.
    *
-   * @param newest the archive's newest point before it; null for none
+   * @param inheritedRevision this store's revision for the archive's last write
    */
-  record Claimed(String generation, @Nullable Point newest) {}
+  record Offer(
+      ArchiveEnd end, ArchiveNotes notes, long inheritedRevision, Liveness.Verdict writer) {}
+
+  /** Does what must not wait for the bucket. */
+  void begin() throws IOException, LogException {
+    succession.begin();
+  }
 
   /**
-   * Claims the next generation.
+   * Examines the archive. Called by the one thread that claims.
    *
-   * @throws ArchiveException if this store must not write to the archive
+   * @throws ArchiveException if this store must not write to it
    */
-  Claimed claim() throws IOException, LogException {
-    List<Long> claims = archive.claims();
-    List<Generation> generations = archive.generations();
-    Point newest = archive.newest(generations);
-    long claimed = claims.isEmpty() ? 0 : claims.getLast();
-    // Segments without a snapshot are left when somebody empties the bucket under a writer.
-    Ready restorable =
-        generations.reversed().stream()
+  Offer examine() throws IOException, LogException {
+    ArchiveEnd end = ArchiveEnd.read(archive);
+    ArchiveNotes notes = ArchiveNotes.read(store.log());
+    Claim claim = archive.claimIfReadable(end.claimed());
+    boolean own =
+        claim == null
+            ? heartbeat.isHolding() && end.claimed() <= number
+            : Generation.writer(claim.getGeneration()) == heartbeat.writer;
+    if (!own) {
+      heartbeat.setHolding(false);
+    }
+    checkReadable(end, notes.note());
+    long inherited = succession.check(end, notes);
+    if (own) {
+      return new Offer(end, notes, inherited, Liveness.Verdict.GONE);
+    }
+    long clusterId = notes.note().getClusterId();
+    boolean replacedByIdle =
+        claim != null && claim.getClusterId() != clusterId && succession.isAhead(end, notes);
+    Liveness.Verdict writer =
+        replacedByIdle
+            ? Liveness.Verdict.GONE
+            : liveness.look(
+                archive, new Liveness.Asker(clusterId, place, notes.note().getSilent()));
+    if (writer == Liveness.Verdict.ALIVE) {
+      throw new ArchiveException(
+          "another store that runs writes to "
+              + archive
+              + ". Stop it, or give this store another --backup-url");
+    }
+    inherit(end, claim);
+    return new Offer(end, notes, inherited, writer);
+  }
+
+  private void checkReadable(ArchiveEnd end, ArchiveNote note) throws IOException {
+    Generation last = end.last();
+    if (last != null && last.unreadable() instanceof ArchiveException newerFormat) {
+      throw newerFormat;
+    }
+    Ready ready =
+        end.generations().reversed().stream()
             .map(Generation::ready)
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null);
-    if (newest != null
-        && (restorable != null || archive.claim(newest.generation().number()) != null)) {
-      checkSuccession(newest, restorable, claimed);
-    }
-    if (restorable != null
-        && !restorable.getKey().isEmpty()
-        && archive.keys().current().isEmpty()) {
+    if (ready != null && !ready.getKey().isEmpty() && archive.keys().current().isEmpty()) {
       throw new ArchiveException(
           archive
               + " is encrypted: set --backup-key-file, or give this store another --backup-url");
     }
-    long stored = generations.isEmpty() ? 0 : generations.getLast().number();
+    if (end.highest() == 0
+        && note.getUrl().equals(archive.toString())
+        && !note.getMountPoint().equals(archive.bucket().mountPoint())
+        && archive.bucket().list("").stream().noneMatch(entry -> entry.name().equals("claims/"))) {
+      throw new ArchiveException(
+          "%s is empty, and its disk at %s is missing: mount it. To begin a new archive, create the folder claims in it"
+              .formatted(archive, note.getMountPoint()));
+    }
+  }
+
+  private void inherit(ArchiveEnd end, @Nullable Claim claim) throws BucketException {
+    long running = 0;
+    for (Generation each : end.generations()) {
+      Ready ready = each.ready();
+      running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
+    }
+    Pulse pulse = archive.pulse();
+    // A replaced writer may have written the last pulse, with a time that its successor lacks.
+    if (pulse != null
+        && claim != null
+        && pulse.getWriter() == Generation.writer(claim.getGeneration())) {
+      running = Math.max(running, pulse.getRunningMs());
+    }
+    heartbeat.inherit(Math.max(1, running));
+    Point newest = end.newest();
+    if (pulse != null && !pulse.getNewest().isEmpty()) {
+      heartbeat.setNewest(pulse.getNewest());
+    } else if (newest != null) {
+      heartbeat.setNewest(newest.name());
+    }
+  }
+
+  /** Claims the next generation of an archive whose writer is gone, and returns its name. */
+  String claim(Offer offer) throws IOException {
     // This process uses no name twice, even if somebody empties the bucket.
-    number = Math.max(number, Math.max(claimed, stored)) + 1;
-    String generation = Generation.name(number, writer);
+    number = Math.max(number, offer.end.highest()) + 1;
+    String generation = Generation.name(number, heartbeat.writer);
     Claim claim =
-        Claim.newBuilder().setGeneration(generation).setClusterId(opened.clusterId()).build();
+        Claim.newBuilder()
+            .setGeneration(generation)
+            .setClusterId(offer.notes.note().getClusterId())
+            .setPulseMs(config.pulse().toMillis())
+            .setPlace(place)
+            .build();
     if (!archive.put(claim)) {
       throw new IOException("another process claimed generation " + number + " at the same time");
     }
-    return new Claimed(generation, newest);
-  }
-
-  private void checkSuccession(Point newest, @Nullable Ready restorable, long claimed)
-      throws IOException, LogException {
-    if (superseded && !log.shared()) {
-      throw new ArchiveException(
-          "another process has taken over " + archive + ". If it has stopped, restart this one");
-    }
-    // Read after the archive, a linearizable head has every write that was archived.
-    Head head = log.head();
-    ArchiveNotes notes = ArchiveNotes.read(log);
-    Claim claim = archive.claim(claimed);
-    long archived = restorable == null ? 0 : restorable.getHead().getClusterId();
-    long owner = claim == null ? archived : claim.getClusterId();
-    boolean own = owner == head.clusterId();
-    if (newest.name().equals(notes.restoredPoint()) && (own || claimed == notes.restoredClaim())) {
-      return;
-    }
-    if (!own) {
-      throw new ArchiveException(
-          "%s holds another store, with cluster id %x; this one has %x%s%s"
-              .formatted(
-                  archive,
-                  owner,
-                  head.clusterId(),
-                  notes.restoredPoint().isEmpty()
-                      ? ""
-                      : ", and lacks what was archived after its restore",
-                  ADVICE));
-    }
-    boolean ofParent = archived != 0 && archived != head.clusterId();
-    if (!ofParent && newest.generation().writer() != writer) {
-      checkNotStale(newest, log.shared() ? head : opened, notes);
-    }
-  }
-
-  private void checkNotStale(Point newest, Head head, ArchiveNotes notes)
-      throws IOException, LogException {
-    if (!notes.staleFor().equals(archive.toString())) {
-      if (head.revision() >= newest.revision() && continues(newest, head)) {
-        return;
-      }
-      Calls.run(store, new Command.PutMeta(ArchiveNotes.staleFor(archive)));
-    }
-    throw new ArchiveException(
-        "%s has writes that this store lacks, up to %s%s".formatted(archive, newest, ADVICE));
+    liveness.reset();
+    heartbeat.setHolding(true);
+    heartbeat.beat(Pulse.State.RUNS);
+    succession.note(offer.end, offer.notes);
+    return generation;
   }
 
   /**
-   * Looks for signs that the store was an old copy and has passed the archive's revision since.
-   * Pruning and damage remove such signs, and must not stop backups.
-   */
-  private boolean continues(Point newest, Head head) throws IOException, LogException {
-    Ready ready = newest.generation().ready();
-    if (ready == null) {
-      return true;
-    }
-    Head archived = Segments.decode(ready.getHead());
-    Deque<LogRow> rows = new ArrayDeque<>();
-    try {
-      List<Point> points = archive.points(newest.generation());
-      Point withRows =
-          points.stream()
-              .filter(each -> each.revision() == newest.revision())
-              .findFirst()
-              .orElse(newest);
-      if (withRows.number() > 0) {
-        archived = Segments.read(archive, withRows, row -> keepLast(row, rows)).after();
-      }
-      if (withRows.number() != newest.number()) {
-        archived = Segments.read(archive, newest, _ -> {}).after();
-      }
-    } catch (ArchiveException e) {
-      return true;
-    }
-    return head.position() >= archived.position() && hasOrPruned(rows) && follows(archived);
-  }
-
-  private static void keepLast(LogRow row, Deque<LogRow> rows) {
-    if (rows.size() == COMPARED_ROWS) {
-      rows.removeFirst();
-    }
-    rows.addLast(row);
-  }
-
-  private boolean hasOrPruned(Deque<LogRow> rows) throws LogException {
-    for (LogRow archived : rows) {
-      LogRow own = log.rows(new long[] {archived.id()}).getFirst();
-      if (own != null && !own.equals(archived)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /** A database server remembers the tokens of recent batches. */
-  private boolean follows(Head archived) throws LogException {
-    try {
-      var _ = log.changesSince(archived, 1);
-      return true;
-    } catch (LogException.Pruned e) {
-      return true;
-    } catch (LogException.Corrupt e) {
-      return false;
-    }
-  }
-
-  /**
-   * Checks that a generation of this process is still there, and that no other process has a later
-   * one.
+   * Checks that a generation of this process is still claimed, and that no other process has a
+   * later one. Any thread.
    *
    * @throws ArchiveException if nothing more may be written to it
    */
@@ -225,9 +181,9 @@ final class Fence {
     List<Long> claims = archive.claims();
     Claim newest = claims.isEmpty() ? null : archive.claim(claims.getLast());
     if (newest != null
-        && Generation.writer(newest.getGeneration()) != writer
+        && Generation.writer(newest.getGeneration()) != heartbeat.writer
         && claims.getLast() >= Generation.number(generation)) {
-      superseded = true;
+      heartbeat.setHolding(false);
       throw new ArchiveException(
           "another process has begun generation " + newest.getGeneration() + " in " + archive);
     }

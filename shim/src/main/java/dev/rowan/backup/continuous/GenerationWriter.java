@@ -1,6 +1,8 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveException;
+import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
 import dev.rowan.backup.archive.Segments;
@@ -15,7 +17,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,7 @@ final class GenerationWriter {
   private final Shared shared;
   private final Generation generation;
   private final long bytesMax;
+  private final long beganMillis;
 
   private volatile Archived archived;
   private volatile Pruner.Hold hold;
@@ -56,8 +58,9 @@ final class GenerationWriter {
       Store store,
       Archive archive,
       BackupConfig config,
-      InstantSource clock,
+      Clocks clocks,
       BackupStatus status,
+      Heartbeat heartbeat,
       Runnable writeSoon) {
     Duration holdMax() {
       return HOLD_MAX.plus(config.interval());
@@ -76,14 +79,16 @@ final class GenerationWriter {
    *
    * @param began it has every write from before this time
    */
-  private record Spooled(TempFile file, Archived end, Instant began) {}
+  private record Spooled(TempFile file, Archived end, long began) {}
 
   /**
    * Continues a generation after its snapshot.
    *
    * @param hold keeps the changes after the snapshot; this writer closes it
+   * @param beganMillis before the snapshot, by the monotonic clock
    */
-  GenerationWriter(Shared shared, Generation generation, Pruner.Hold hold) {
+  GenerationWriter(Shared shared, Generation generation, Pruner.Hold hold, long beganMillis) {
+    this.beganMillis = beganMillis;
     Ready ready = Objects.requireNonNull(generation.ready());
     Head head = Segments.decode(ready.getHead());
     this.shared = shared;
@@ -112,7 +117,7 @@ final class GenerationWriter {
   private void spool() throws IOException, LogException {
     RevisionLog log = shared.store.log();
     Archived before = archived;
-    Instant began = shared.clock.instant();
+    long began = shared.clocks.millis();
     RevisionLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
     if (first.head().equals(before.head)) {
       shared.status.setArchivedAt(began);
@@ -136,7 +141,8 @@ final class GenerationWriter {
 
   /** Times in a generation ascend, even if the clock goes back. */
   private Instant timeAfter(Point before) {
-    return Instant.ofEpochMilli(Math.max(shared.clock.millis(), before.time().toEpochMilli() + 1));
+    return Instant.ofEpochMilli(
+        Math.max(shared.clocks.now().toEpochMilli(), before.time().toEpochMilli() + 1));
   }
 
   private synchronized void holdAt(Head head) {
@@ -156,10 +162,11 @@ final class GenerationWriter {
     if (segment == null) {
       return;
     }
-    shared.archive.bucket().put(segment.end.point.name(), segment.file.content());
+    shared.archive.put(segment.end.point.name(), segment.file.content());
     shared.status.addUploaded(segment.file.channel().size());
     shared.status.setArchivedAt(segment.began);
     archived = segment.end;
+    shared.heartbeat.setNewest(segment.end.point.name());
     discard();
   }
 
@@ -172,12 +179,37 @@ final class GenerationWriter {
     }
   }
 
-  /** Whether the next generation should begin. This one continues until that one is ready. */
+  /**
+   * Lists the generation, and checks that it has all that was archived.
+   *
+   * @throws ArchiveException if an object is missing
+   */
+  void checkStored() throws IOException {
+    Chain chain = Chain.through(shared.archive, archived.point);
+    String gap = chain.gap();
+    if (gap != null) {
+      throw new ArchiveException(gap);
+    }
+  }
+
+  /** Ends a generation that can't be relied on. The archive may lack every write since it began. */
+  void lose() {
+    end();
+    shared.status.setArchivedAt(beganMillis);
+  }
+
+  /**
+   * Whether the next generation should begin. This one continues until that one is ready. After the
+   * clock is set back, only a new generation can have the right times.
+   */
   boolean isFull() {
     Archived end = archived;
+    Instant now = shared.clocks.now();
     return end.point.number() >= SEGMENTS_MAX
         || end.bytes >= bytesMax
-        || !shared.clock.instant().isBefore(generation.began().plus(AGE_MAX));
+        || shared.clocks.since(beganMillis).compareTo(AGE_MAX) >= 0
+        || !now.isBefore(generation.began().plus(AGE_MAX))
+        || now.plus(Point.SKEW_MAX).isBefore(end.point.time());
   }
 
   /** Lets pruning continue within seconds, with or without a segment. */

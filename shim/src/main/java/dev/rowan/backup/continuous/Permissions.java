@@ -3,9 +3,11 @@ package dev.rowan.backup.continuous;
 import com.google.common.io.ByteSource;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.bucket.Bucket;
+import dev.rowan.backup.bucket.BucketException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,10 +16,15 @@ import java.util.List;
  * Makes each kind of call once at the start. A missing right to delete would show only in a week.
  */
 final class Permissions {
+
   private Permissions() {}
 
   private interface Call {
     void run() throws IOException;
+  }
+
+  static String probeName(long id) {
+    return "probe-" + Long.toHexString(id);
   }
 
   /**
@@ -27,20 +34,12 @@ final class Permissions {
    */
   static void check(Archive archive, long memberId) throws IOException {
     Bucket bucket = archive.bucket();
-    String probe = "probe-" + Long.toHexString(memberId);
-    byte[] content = probe.getBytes(StandardCharsets.US_ASCII);
-    bucket.prepare();
-    bucket.put(probe, ByteSource.wrap(content));
+    String probe = probeName(memberId);
+    bucket.put(probe, content(probe));
     List<Call> calls =
         List.of(
-            () -> {
-              try (InputStream in = bucket.get(probe)) {
-                if (in == null || !Arrays.equals(in.readAllBytes(), content)) {
-                  throw new IOException(archive + " does not return what was written to it");
-                }
-              }
-            },
-            archive::claims,
+            () -> checkRead(archive, probe),
+            () -> checkListed(archive, probe),
             () -> bucket.delete(probe),
             () -> bucket.abortUploads(probe + "/"));
     List<String> errors = new ArrayList<>();
@@ -53,6 +52,39 @@ final class Permissions {
     }
     if (!errors.isEmpty()) {
       throw new IOException(String.join("; ", errors));
+    }
+  }
+
+  /** Proves that a listing shows what the bucket holds. */
+  static void proveListing(Archive archive) throws BucketException {
+    String probe = probeName(new SecureRandom().nextLong());
+    archive.bucket().put(probe, content(probe));
+    try {
+      checkListed(archive, probe);
+    } finally {
+      try {
+        archive.bucket().delete(probe);
+      } catch (BucketException e) {
+        // The check at the start reports it.
+      }
+    }
+  }
+
+  private static ByteSource content(String probe) {
+    return ByteSource.wrap(probe.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static void checkRead(Archive archive, String probe) throws IOException {
+    try (InputStream in = archive.bucket().get(probe)) {
+      if (in == null || !Arrays.equals(in.readAllBytes(), content(probe).read())) {
+        throw new IOException(archive + " does not return what was written to it");
+      }
+    }
+  }
+
+  private static void checkListed(Archive archive, String probe) throws BucketException {
+    if (archive.bucket().list("").stream().noneMatch(entry -> entry.name().equals(probe))) {
+      throw new BucketException(archive + " does not list what was written to it", null);
     }
   }
 }

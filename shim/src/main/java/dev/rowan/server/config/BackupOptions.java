@@ -36,16 +36,23 @@ public final class BackupOptions {
 
   private BackupOptions() {}
 
+  /** Whether the operator has ended the store's backup. */
+  static boolean isOff(Flags flags) {
+    return flags.get(Flag.BACKUP_URL).text().strip().equalsIgnoreCase("off");
+  }
+
   /** Returns null without {@code --backup-url}. */
   static @Nullable BackupConfig read(Flags flags, Endpoint endpoint, boolean quorum)
       throws UsageException {
     FlagValue restore = flags.get(Flag.RESTORE_IF_EMPTY);
-    if (!flags.has(Flag.BACKUP_URL)) {
+    if (!flags.has(Flag.BACKUP_URL) || isOff(flags)) {
       if (restore.bool()) {
         throw restore.error(" needs --backup-url");
       }
       for (Flag flag : Flag.values()) {
-        if (flag.group == Flag.Group.BACKUP && !flags.changesNothing(flag)) {
+        if (flag.group == Flag.Group.BACKUP
+            && flag != Flag.BACKUP_URL
+            && !flags.changesNothing(flag)) {
           flags.note("this flag has no effect without --backup-url", flags.get(flag));
         }
       }
@@ -69,7 +76,8 @@ public final class BackupOptions {
         archive(flags.get(Flag.BACKUP_URL), flags),
         interval.duration(),
         retention.duration(),
-        endpoint.spoolFolder());
+        endpoint.spoolFolder(),
+        restore.bool());
   }
 
   /** Whether an argument is meant as a URL, and not as the path of a file. */

@@ -226,7 +226,11 @@ public enum Flag {
       "/registry/events/,/registry/leases/,/registry/masterleases/,/registry/peerserverleases/",
       "Prefixes of keys whose history is not kept."),
 
-  BACKUP_URL(BACKUP, ARCHIVE, "", "Archive every change to s3://bucket/prefix or file:///folder."),
+  BACKUP_URL(
+      BACKUP,
+      ARCHIVE,
+      "",
+      "Archive every change to s3://bucket/prefix or file:///folder; off ends a backup."),
   BACKUP_INTERVAL(
       BACKUP,
       DURATION,

@@ -94,6 +94,7 @@ public final class Options {
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         quorum,
         BackupOptions.read(flags, endpoint, quorum != null),
+        BackupOptions.isOff(flags),
         new ServerConfig.Kine(kine(endpoint), false));
   }
 

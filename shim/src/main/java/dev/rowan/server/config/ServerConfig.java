@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param http origins and hosts that may use HTTP
  * @param quorum null if this process isn't a member of a quorum
  * @param backup null without a continuous backup
+ * @param endsBackup whether --backup-url is off
  * @param kine where a kine with the same endpoint has its data
  */
 public record ServerConfig(
@@ -52,6 +53,7 @@ public record ServerConfig(
     Monitoring monitoring,
     @Nullable QuorumConfig quorum,
     @Nullable BackupConfig backup,
+    boolean endsBackup,
     Kine kine) {
   public ServerConfig {
     switches = Set.copyOf(switches);
@@ -76,6 +78,7 @@ public record ServerConfig(
         monitoring,
         quorum,
         backup,
+        endsBackup,
         new Kine(kine, true));
   }
 

@@ -15,6 +15,7 @@ import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +29,15 @@ public final class StoreState {
   /** The meta bucket of the term. */
   public static final String TERM_BUCKET = Applier.TERM_BUCKET;
 
+  /** The meta bucket of the backup's notes. */
+  public static final String BACKUP_BUCKET = "backup";
+
   private final KeyIndex index;
   private final ValueCache values;
   private final MetaState meta;
   private final long newestTerm;
   private final @Nullable Origin origin;
+  private final List<MetaRow> backupNotes;
   private volatile Head head;
   private CommitListener listener = (_, _) -> {};
 
@@ -42,6 +47,7 @@ public final class StoreState {
     this.meta = loaded.meta;
     this.newestTerm = loaded.newestTerm;
     this.origin = loaded.origin;
+    this.backupNotes = List.copyOf(loaded.backupNotes);
     this.head = head;
   }
 
@@ -110,6 +116,11 @@ public final class StoreState {
   /** What the store was imported from; null if it began empty or Rowan doesn't know it. */
   public @Nullable Origin origin() {
     return origin;
+  }
+
+  /** The rows of {@link #BACKUP_BUCKET} when the log was read. */
+  public List<MetaRow> backupNotes() {
+    return backupNotes;
   }
 
   /** Begins a batch on top of what is published. */
@@ -203,6 +214,7 @@ public final class StoreState {
     private final KeyIndex index;
     private final MetaState meta;
     private final Duration leaseGrace;
+    private final List<MetaRow> backupNotes = new ArrayList<>();
     private long newestTerm = 1;
     private @Nullable Origin origin;
 
@@ -219,6 +231,8 @@ public final class StoreState {
         newestTerm = Long.parseLong(blob.toStringUtf8());
       } else if (blob != null && row.bucket().equals(Origin.BUCKET)) {
         origin = Origin.decode(blob);
+      } else if (row.bucket().equals(BACKUP_BUCKET)) {
+        backupNotes.add(row);
       } else {
         meta.load(row, leaseGrace);
       }

@@ -60,14 +60,19 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void idleStoreUploadsNothingAndListsOnceAMinute() throws Exception {
+  void idleStoreUploadsOnlyPulsesAndListsOnceAMinute() throws Exception {
     Machine machine = start("a");
     machine.tick(12);
     machine.bucket.calls.clear();
 
     machine.tick(60);
 
-    assertThat(machine.bucket.calls).hasSize(20).containsOnly("list claims/", "get claims/000001");
+    assertThat(machine.bucket.calls).filteredOn("put alive"::equals).hasSize(60);
+    assertThat(machine.bucket.calls)
+        .filteredOn(call -> !call.equals("put alive"))
+        .hasSize(40)
+        .allMatch(
+            call -> call.matches("list (claims|000001-.*)/|get (claims/000001|000001-.*/ready)"));
     assertThat(machine.archiver.status().state().getLagMs()).isZero();
   }
 
@@ -255,11 +260,47 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
+  void folderOfAKnownArchiveIsNeverCreatedAgain() throws Exception {
+    start("a").kill();
+    Files.move(root(), folder.resolve("unmounted"));
+
+    Machine machine = start("a");
+
+    assertThat(machine.error(BackupTask.SNAPSHOT)).contains("there is no folder");
+    assertThat(root()).doesNotExist();
+  }
+
+  @Test
+  void followerReportsALeaderThatWritesNoArchive() throws Exception {
+    Machine leader = start("a");
+    Archiver follower =
+        new Archiver(
+            leader.store,
+            archive().open(),
+            config(disk("a")),
+            clocks,
+            new Seat(() -> false, true, 0),
+            () -> {});
+    for (int i = 0; i < 20; i++) {
+      leader.tick();
+      follower.keepUp();
+    }
+    assertThat(follower.status().error(BackupTask.WRITER)).isNull();
+
+    pass(Duration.ofMinutes(1));
+    follower.keepUp();
+    pass(Duration.ofMinutes(2));
+    follower.keepUp();
+
+    assertThat(follower.status().error(BackupTask.WRITER)).contains("no instance writes");
+  }
+
+  @Test
   void clockThatGoesBackStopsNothing() throws Exception {
     Machine machine = start("a");
     machine.put("a", "1");
     machine.tick();
-    pass(Duration.ofDays(-3));
+    now = now.minus(Duration.ofDays(3));
     machine.put("a", "2");
 
     machine.tick();
@@ -299,7 +340,7 @@ final class ArchiverTest extends BackedUpStores {
       assertThat(restored.keys()).as("seed %d", seed).isEqualTo(states.get(restored.revision()));
       disk = random.nextBoolean() ? "round" + round : disk;
     }
-    Machine last = start(disk);
+    Machine last = succeed(disk);
     last.put("last", "1");
     last.tick();
     assertThat(restored(null)).as("seed %d", seed).isEqualTo(last.content());

@@ -9,6 +9,7 @@ import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.bucket.BucketConfig;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +54,8 @@ abstract class BackedUpStores {
 
   @TempDir Path folder;
   volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  final AtomicLong monotonic = new AtomicLong();
+  final Clocks clocks = new Clocks(() -> now, monotonic::get);
   ArchiveKeys keys = ArchiveKeys.NONE;
   StoreConfig storeConfig = StoreConfig.DEFAULTS;
 
@@ -77,6 +81,23 @@ abstract class BackedUpStores {
 
   void pass(Duration time) {
     now = now.plus(time);
+    monotonic.addAndGet(time.toMillis());
+  }
+
+  BackupConfig config(Endpoint disk) {
+    return new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolFolder(), false);
+  }
+
+  /** Runs {@code --restore-if-empty} for a minute, and returns whether the server may start. */
+  boolean restoreIfEmpty(String disk) throws StartException, LogException {
+    var restore = new EmptyStoreRestore(config(disk(disk)), archive()::open, clocks, () -> false);
+    for (int i = 0; i < 6; i++) {
+      if (restore.attempt(disk(disk))) {
+        return true;
+      }
+      pass(INTERVAL);
+    }
+    return false;
   }
 
   /** Opens a store on a disk, without a step of its archiver. */
@@ -90,6 +111,13 @@ abstract class BackedUpStores {
   Machine start(String disk) throws LogException {
     Machine machine = open(disk);
     machine.tick();
+    return machine;
+  }
+
+  /** Opens a store, and lets it outlast the silence of a writer in another place. */
+  Machine succeed(String disk) throws LogException {
+    Machine machine = open(disk);
+    machine.tick(4);
     return machine;
   }
 
@@ -177,17 +205,25 @@ abstract class BackedUpStores {
 
     private Machine(Endpoint disk) throws LogException {
       store = Store.open(disk.open(true), storeConfig, Host.of(MemoryBudget.ofHeap(), _ -> {}));
-      var config = new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolFolder());
+
       var archive = new Archive(bucket, keys, archive().toString());
-      archiver = new Archiver(store, archive, config, () -> now, () -> {});
+      archiver =
+          new Archiver(
+              store,
+              archive,
+              config(disk),
+              clocks,
+              new Seat(() -> true, false, disk.hashCode()),
+              () -> {});
       run(new Command.BeginTerm(store.identity().term()));
     }
 
-    /** Lets an interval pass, with both steps. */
+    /** Lets an interval pass, with all steps. */
     void tick() {
       pass(INTERVAL);
       var _ = archiver.archiveChanges();
       archiver.keepUp();
+      archiver.beat();
     }
 
     void tick(int times) {
@@ -200,7 +236,7 @@ abstract class BackedUpStores {
       return archiver.status().error(task);
     }
 
-    private void run(Command<?> command) {
+    void run(Command<?> command) {
       var _ = SmallStore.await(store.sequencer().submit(command));
     }
 

@@ -2,6 +2,8 @@ package dev.rowan.backup.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.backup.snapshot.Progress;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +30,7 @@ final class ExpiryTest extends BackedUpStores {
     assertThat(restored(time(from)).keys()).containsKey("day");
     assertThat(generations()).containsExactly(4L, 5L, 6L, 7L, 8L, 9L, 10L, 11L);
     assertThat(objects("(claims/)?00000[123].*")).isEmpty();
-    assertThat(objects("drills/.*")).hasSizeLessThanOrEqualTo(4);
+    assertThat(objects("drills/.*")).hasSizeLessThanOrEqualTo(5);
     assertThat(Instant.ofEpochMilli(machine.archiver.status().state().getOldestMs()))
         .isBetween(from.minus(Duration.ofHours(25)), from);
   }
@@ -72,11 +74,55 @@ final class ExpiryTest extends BackedUpStores {
     drilled.kill();
 
     for (int i = 0; i < 4; i++) {
+      Machine machine = open("a");
+      machine.bucket.refused = call -> call.startsWith("put drills/");
+      machine.tick();
       pass(Duration.ofDays(30));
-      start("a").kill();
+      machine.archiver.beat();
+      machine.kill();
     }
-
     assertThat(generations()).containsExactly(1L, 4L, 5L);
+  }
+
+  @Test
+  void clockThatJumpsAheadDeletesNothing() throws Exception {
+    Machine machine = start("a");
+    passDays(machine, 4);
+    now = now.plus(Duration.ofDays(30));
+    machine.tick(2);
+    machine.kill();
+    start("a").tick();
+    assertThat(generations()).startsWith(1L, 2L, 3L, 4L, 5L, 6L);
+  }
+
+  @Test
+  void crashLoopWithWritesKeepsEveryMoment() throws Exception {
+    for (int i = 0; i < 15; i++) {
+      Machine machine = start("a");
+      machine.put("key", "" + i);
+      machine.tick();
+      machine.kill();
+    }
+    assertThat(generations()).hasSize(15);
+  }
+
+  @Test
+  void halfDeletedGenerationIsNoDamage() throws Exception {
+    Machine machine = start("a");
+    machine.bucket.refused = call -> call.matches("delete 000001-.*/0.*");
+    passDays(machine, 9);
+    assertThat(objects("000001-.*")).isNotEmpty().noneMatch(name -> name.endsWith("ready"));
+    assertThat(ArchiveReport.verify(archive(), Progress.IGNORED)).doesNotContain("000001-");
+  }
+
+  @Test
+  void damagedReadyKeepsItsGenerationAndIsReported() throws Exception {
+    Machine machine = start("a");
+    passDays(machine, 3);
+    Files.writeString(root().resolve(objects(".*/ready").getFirst()), "damaged");
+    passDays(machine, 1);
+    assertThat(objects("000001-.*/snapshot")).hasSize(1);
+    assertThat(machine.error(BackupTask.AUDIT)).contains("ready is damaged");
   }
 
   @Test

@@ -5,8 +5,9 @@ import com.google.common.io.ByteStreams;
 import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketException;
 import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultyBucket implements Bucket {
   private final Bucket bucket;
-  final List<String> calls = new CopyOnWriteArrayList<>();
+  final List<String> calls = Collections.synchronizedList(new ArrayList<>());
 
   /** These calls fail, and do nothing. */
   volatile Predicate<String> refused = _ -> false;
@@ -74,11 +75,13 @@ final class FaultyBucket implements Bucket {
   }
 
   @Override
-  public @Nullable InputStream get(String name) throws BucketException {
+  public @Nullable InputStream get(String name, long from) throws BucketException {
     begin("get " + name);
-    InputStream in = bucket.get(name);
-    boolean json = name.startsWith("claims/") || name.endsWith("/ready");
-    return in != null && !json && unanswered.test("get " + name) ? ByteStreams.limit(in, 10) : in;
+    InputStream in = bucket.get(name, from);
+    boolean json = name.matches("claims/.*|.*/ready|alive");
+    return in != null && !json && unanswered.test("get " + name)
+        ? ByteStreams.limit(in, from == 0 ? 10 : 0)
+        : in;
   }
 
   @Override

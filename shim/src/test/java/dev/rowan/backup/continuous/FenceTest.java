@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.snapshot.Progress;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
@@ -105,8 +106,8 @@ final class FenceTest extends BackedUpStores {
       second.tick();
     }
 
-    assertThat(first.error(BackupTask.SNAPSHOT)).contains("another process has taken over");
-    assertThat(restored(null)).isEqualTo(second.content());
+    assertThat(second.error(BackupTask.SNAPSHOT)).contains("has writes that this store lacks");
+    assertThat(restored(null)).isEqualTo(first.content());
     assertThat(ArchiveReport.verify(archive(), Progress.IGNORED)).contains("ok from");
   }
 
@@ -115,7 +116,7 @@ final class FenceTest extends BackedUpStores {
     var _ = archiveSome("old");
     restoreInto("new", revision(2));
 
-    Machine restored = start("new");
+    Machine restored = succeed("new");
     restored.put("after", "the restore");
     restored.tick();
     Machine old = start("old");
@@ -147,14 +148,55 @@ final class FenceTest extends BackedUpStores {
     restoreInto("first", null);
     Machine first = open("first");
     first.bucket.refused = call -> call.matches("put .*/ready");
-    first.tick();
+    first.tick(4);
     first.kill();
     restoreInto("second", null);
 
-    Machine second = start("second");
+    Machine second = succeed("second");
 
     assertThat(second.error(BackupTask.SNAPSHOT)).isNull();
     assertThat(objects(".*/snapshot")).hasSize(2);
+  }
+
+  @Test
+  void restoredCopyDoesNotTakeOverFromAnIdleStore() throws Exception {
+    Machine live = start("live");
+    restoreInto("copy", null);
+    Machine copy = open("copy");
+    copy.put("a", "of the copy");
+    for (int i = 0; i < 20; i++) {
+      live.tick();
+      copy.archiver.keepUp();
+    }
+    assertThat(copy.error(BackupTask.SNAPSHOT)).contains("another store that runs");
+    assertThat(generations()).containsExactly(1L);
+
+    live.kill();
+    copy.tick(12);
+    assertThat(restored(null)).isEqualTo(copy.content());
+  }
+
+  /** Commit 937e1c2c wrote no pulse, no note in the store, and fewer fields. */
+  @Test
+  void storeContinuesTheArchiveOfAnOlderVersionAtOnce() throws Exception {
+    Content archived = archiveSome("a");
+    Files.delete(root().resolve("alive"));
+    for (String name : objects("claims/.*|.*/ready")) {
+      Path file = root().resolve(name);
+      Files.writeString(
+          file,
+          Files.readString(file).replaceAll(",\\s*\"(pulse_ms|place|running_ms)\": \"\\d+\"", ""));
+    }
+    try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + disk("a").file());
+        Statement statement = file.createStatement()) {
+      assertThat(statement.executeUpdate("DELETE FROM meta WHERE bucket = 'backup'")).isEqualTo(1);
+    }
+
+    start("a").kill();
+    start("a").kill();
+
+    assertThat(generations()).containsExactly(1L, 2L, 3L);
+    assertThat(restored(null)).isEqualTo(archived);
   }
 
   @Test

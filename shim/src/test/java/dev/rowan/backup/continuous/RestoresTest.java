@@ -10,7 +10,15 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.store.alarm.AlarmRows;
+import dev.rowan.store.apply.Command;
 import dev.rowan.store.history.HistoryImage;
 import java.io.IOException;
 import java.io.InputStream;
@@ -317,10 +325,10 @@ final class RestoresTest extends BackedUpStores {
 
   @Test
   void emptyStoreIsRestoredAboveEveryRevisionThatClientsMayKnow() throws Exception {
-    now = Instant.now().minusSeconds(60);
+
     Machine machine = threeSegments();
 
-    assertThat(new EmptyStoreRestore(archive(), () -> false).attempt(disk("b"))).isTrue();
+    assertThat(restoreIfEmpty("b")).isTrue();
 
     assertThat(content("b").keys()).isEqualTo(machine.content().keys());
     Machine restored = start("b");
@@ -334,15 +342,45 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void emptyStoreBeginsOnlyIfTheBucketAnswersAndHasNoBackup() throws Exception {
-    var restore = new EmptyStoreRestore(archive(), () -> false);
+  void emptyStoreDoesNotBeginWhereABackupWasDeleted() throws Exception {
+    threeSegments().kill();
+    for (String name : objects("0.*")) {
+      Files.delete(root().resolve(name));
+    }
+    assertThatThrownBy(() -> restoreIfEmpty("b")).hasMessageContaining("has had a backup");
+  }
 
-    assertThat(restore.attempt(disk("b"))).isFalse();
+  @Test
+  void unattendedRestoreLeavesOutTheAlarmOfAFullStore() throws Exception {
+    Machine machine = threeSegments();
+    AlarmMember alarm = AlarmMember.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE).build();
+    machine.run(
+        new Command.PutMeta(new MetaRow(AlarmRows.BUCKET, AlarmRows.id(alarm), AlarmRows.blob())));
+    machine.tick();
+
+    restoreInto("by hand", null);
+    assertThat(restoreIfEmpty("unattended")).isTrue();
+
+    assertThat(hasAlarm("by hand")).isTrue();
+    assertThat(hasAlarm("unattended")).isFalse();
+  }
+
+  private boolean hasAlarm(String disk) throws LogException {
+    try (RevisionLog log = disk(disk).openExisting()) {
+      return MetaRows.read(log).all().stream()
+          .anyMatch(row -> row.bucket().equals(AlarmRows.BUCKET));
+    }
+  }
+
+  @Test
+  void emptyStoreBeginsOnlyIfTheBucketAnswersAndHasNoBackup() throws Exception {
+
+    assertThat(restoreIfEmpty("b")).isFalse();
     Files.createDirectory(root());
-    assertThat(restore.attempt(disk("b"))).isTrue();
+    assertThat(restoreIfEmpty("b")).isTrue();
 
     var _ = threeSegments();
     Files.delete(root().resolve(objects(".*/ready").getFirst()));
-    assertThatThrownBy(() -> restore.attempt(disk("b"))).hasMessageContaining("ready is missing");
+    assertThatThrownBy(() -> restoreIfEmpty("b")).hasMessageContaining("ready is missing");
   }
 }

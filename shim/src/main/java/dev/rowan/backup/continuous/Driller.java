@@ -1,0 +1,179 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveException;
+import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.dialects.LogException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses the drills, and records them. Each generation is read whole after its end. Once a day,
+ * one is also restored and compared with the store: one that has just ended, or else the current
+ * one. Used by one thread; blocks.
+ */
+final class Driller {
+
+  private static final Logger log = LoggerFactory.getLogger(Driller.class);
+
+  /** Longest time between two looks at the record. */
+  private static final Duration LOOK_MAX = Duration.ofHours(1);
+
+  private final GenerationWriter.Shared shared;
+  private final Archive archive;
+  private final Progress progress;
+
+  /** This process' last generation before the current one, until it is checked. */
+  private @Nullable GenerationWriter ended;
+
+  /**
+   * @param progress ends a drill by throwing
+   */
+  Driller(GenerationWriter.Shared shared, Progress progress) {
+    this.shared = shared;
+    this.archive = shared.archive();
+    this.progress = progress;
+  }
+
+  void setEnded(GenerationWriter writer) {
+    ended = writer;
+  }
+
+  /**
+   * Runs the drills that are due, and returns the time until the next look.
+   *
+   * @param archiveChanges uploads a segment; false if that failed
+   */
+  Duration run(GenerationWriter current, BooleanSupplier archiveChanges)
+      throws IOException, LogException, CommandException {
+    Drills drills = Drills.read(archive.bucket(), shared.clocks().now());
+    Drills.Mark failed = drills.failed();
+    if (failed != null && drills.pause().isPositive()) {
+      if (failed.kind() == Drills.Kind.DAMAGED && shared.status().error(BackupTask.DRILL) == null) {
+        throw new ArchiveException(
+            "a drill has found generation " + failed.generation() + " damaged");
+      }
+      return drills.pause();
+    }
+    Duration age = drills.sincePassed();
+    boolean compared = false;
+    for (String generation : unchecked(drills, current)) {
+      compared |= checkEnded(generation, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
+    }
+    Duration left = Drills.PERIOD.minus(age);
+    if (!compared && (failed != null || !left.isPositive())) {
+      if (!archiveChanges.getAsBoolean() || current.isEnded() || !compareCurrent(current)) {
+        return Archiver.FENCE_PERIOD;
+      }
+    }
+    shared.status().succeeded(BackupTask.DRILL);
+    return left.isPositive() && left.compareTo(LOOK_MAX) < 0 ? left : LOOK_MAX;
+  }
+
+  /** The generations that have ended since the last check, oldest first. */
+  private List<String> unchecked(Drills drills, GenerationWriter current) throws BucketException {
+    long own = current.generation().number();
+    TreeSet<String> names = new TreeSet<>(Comparator.<String>comparingLong(Generation::number));
+    for (Generation each : archive.generations()) {
+      // The audit reports the others.
+      if (each.number() < own && each.ready() != null && archive.hasKey(each)) {
+        names.add(each.name());
+      }
+    }
+    if (ended != null) {
+      names.add(ended.generation().name());
+    }
+    Drills.Mark last = drills.lastEnded();
+    if (last == null || Generation.number(last.generation()) >= own) {
+      return names.isEmpty() ? List.of() : List.of(names.last());
+    }
+    return List.copyOf(names.tailSet(last.generation(), false));
+  }
+
+  /** Returns whether the generation was compared with the store too. */
+  private boolean checkEnded(String generation, boolean compare)
+      throws IOException, LogException, CommandException {
+    GenerationWriter own =
+        ended != null && ended.generation().name().equals(generation) ? ended : null;
+    Drill drill =
+        own != null && compare ? Drill.prepare(shared.store(), archive, own.archived()) : null;
+    Instant began = shared.clocks().now();
+    if (own != null && drill != null) {
+      compare(drill, own, began);
+    } else {
+      recorded(generation, began, () -> chain(generation, own).verify(archive, progress));
+    }
+    new Drills.Mark(began, generation, Drills.Kind.READ).put(archive.bucket());
+    return drill != null;
+  }
+
+  private Chain chain(String name, @Nullable GenerationWriter own) throws IOException {
+    if (own != null) {
+      return Chain.through(archive, own.archived().point());
+    }
+    List<Point> points = archive.points(archive.generation(name));
+    if (points.isEmpty()) {
+      throw new IOException("generation " + name + " cannot be read");
+    }
+    return new Chain(points, points.getLast().revision());
+  }
+
+  /** Returns false if the store was compacted past the last segment. */
+  private boolean compareCurrent(GenerationWriter current)
+      throws IOException, LogException, CommandException {
+    Drill drill = Drill.prepare(shared.store(), archive, current.archived());
+    if (drill == null) {
+      return false;
+    }
+    try {
+      compare(drill, current, shared.clocks().now());
+      return true;
+    } catch (ArchiveException e) {
+      // Further segments would be useless.
+      current.lose();
+      throw e;
+    }
+  }
+
+  private void compare(Drill drill, GenerationWriter writer, Instant began)
+      throws IOException, LogException, CommandException {
+    String generation = writer.generation().name();
+    long millis = shared.clocks().millis();
+    recorded(generation, began, () -> drill.run(shared.config().folder(), progress));
+    new Drills.Mark(began, generation, Drills.Kind.PASSED).put(archive.bucket());
+    shared.status().setGoodDrill(began);
+    log.atInfo()
+        .addKeyValue("generation", generation)
+        .addKeyValue("revision", drill.revision())
+        .addKeyValue("millis", shared.clocks().since(millis).toMillis())
+        .log("a drill restored the archive, and it equals the store");
+  }
+
+  private void recorded(String generation, Instant began, Archiver.Work work)
+      throws IOException, LogException, CommandException {
+    new Drills.Mark(began, generation, Drills.Kind.BEGUN).put(archive.bucket());
+    try {
+      work.run();
+    } catch (ArchiveException e) {
+      try {
+        new Drills.Mark(began, generation, Drills.Kind.DAMAGED).put(archive.bucket());
+      } catch (BucketException notRecorded) {
+        e.addSuppressed(notRecorded);
+      }
+      throw e;
+    }
+  }
+}

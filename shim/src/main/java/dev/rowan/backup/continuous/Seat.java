@@ -1,0 +1,42 @@
+package dev.rowan.backup.continuous;
+
+import com.google.common.hash.Hashing;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.Store;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.function.BooleanSupplier;
+
+/**
+ * This process' part in its store.
+ *
+ * @param shared whether other instances or members serve the store too
+ * @param place identifies an unshared store's file while its machine runs; otherwise 0. Only one
+ *     process can serve a file, so an earlier writer in the same place has ended
+ */
+record Seat(BooleanSupplier leads, boolean shared, long place) {
+
+  static Seat of(Store store, Endpoint endpoint) {
+    boolean shared = store.log().shared();
+    long place = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? place(file) : 0;
+    return new Seat(store.leadership()::leads, shared, place);
+  }
+
+  private static long place(Path file) {
+    try {
+      String place =
+          Files.readString(Path.of("/proc/sys/kernel/random/boot_id"))
+              + Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+      return Hashing.sha256().hashString(place, StandardCharsets.UTF_8).asLong();
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
+  boolean isLeading() {
+    return leads.getAsBoolean();
+  }
+}

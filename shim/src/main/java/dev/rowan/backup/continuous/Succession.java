@@ -1,0 +1,271 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveEnd;
+import dev.rowan.backup.archive.ArchiveException;
+import dev.rowan.backup.archive.ArchiveNotes;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.Segments;
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.ArchiveNote;
+import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.LastWrite;
+import dev.rowan.proto.rowanpb.Ready;
+import dev.rowan.store.Store;
+import dev.rowan.store.apply.Command;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a store has the archive's last write, or has left it out by a restore. Its own notes
+ * tell it which writers of the archive were processes of this store. Used by one thread; blocks.
+ */
+final class Succession {
+
+  /** The archive's newest rows that are compared with the store's. */
+  private static final int COMPARED_ROWS = 4;
+
+  private static final int WRITERS_MAX = 64;
+
+  static final String ADVICE =
+      ". Restore the archive into an empty store, or give this store another --backup-url";
+
+  private final Store store;
+  private final RevisionLog log;
+  private final Archive archive;
+  private final long writer;
+  private final boolean shared;
+
+  /** The head before the first client could write. */
+  private final Head opened;
+
+  private boolean begun;
+
+  Succession(Store store, Archive archive, long writer, boolean shared) {
+    this.shared = shared;
+    this.store = store;
+    this.log = store.log();
+    this.archive = archive;
+    this.writer = writer;
+    this.opened = store.state().head();
+  }
+
+  /**
+   * Notes that a file has nothing of its earlier writers beyond its present revision. It may be an
+   * old copy, and later writes would hide that.
+   */
+  void begin() throws IOException, LogException {
+    if (!begun && !shared) {
+      ArchiveNote known = ArchiveNotes.of(store.state().backupNotes(), opened.clusterId()).note();
+      ArchiveNote.Builder note = known.toBuilder();
+      for (ArchiveNote.Writer.Builder each : note.getWritersBuilderList()) {
+        if (each.getThroughRevision() == 0) {
+          each.setThroughRevision(opened.revision());
+        }
+      }
+      save(known, note.build());
+    }
+    begun = true;
+  }
+
+  /**
+   * Returns this store's revision for the archive's last write; 0 if it has none.
+   *
+   * @throws ArchiveException if the archive has writes that this store must not replace
+   */
+  long check(ArchiveEnd end, ArchiveNotes notes) throws IOException, LogException {
+    LastWrite last = end.lastWrite();
+    if (last == null) {
+      return 0;
+    }
+    ArchiveNote note = notes.note();
+    ArchiveNote.Writer known = find(note, last);
+    if (known == null && note.hasRestored() && covers(note.getRestored(), last)) {
+      return last.equals(note.getRestored()) ? note.getRestoredRevision() : 0;
+    }
+    Point newest = end.newest();
+    boolean ofLast =
+        newest != null && newest.generation().writer() == Generation.writer(last.getGeneration());
+    if (known == null && ofLast && newest != null && newest.name().equals(notes.restoredPoint())) {
+      return 0;
+    }
+    if (known == null && last.getClusterId() != opened.clusterId()) {
+      throw new ArchiveException(
+          "%s holds another store, with cluster id %x; this one has %x%s%s"
+              .formatted(
+                  archive,
+                  last.getClusterId(),
+                  opened.clusterId(),
+                  notes.restoredPoint().isEmpty()
+                      ? ""
+                      : ", and lacks what was archived after its restore",
+                  ADVICE));
+    }
+    if (Generation.writer(last.getGeneration()) != writer) {
+      checkNotStale(last, ofLast ? newest : null, known, notes);
+    }
+    return last.getRevision();
+  }
+
+  /**
+   * Whether a process of this store made the archive's last write, and clients have written since.
+   */
+  boolean isAhead(ArchiveEnd end, ArchiveNotes notes) {
+    LastWrite last = end.lastWrite();
+    return last != null
+        && find(notes.note(), last) != null
+        && store.state().head().revision() > Math.max(last.getRevision(), opened.revision());
+  }
+
+  private static ArchiveNote.@Nullable Writer find(ArchiveNote note, LastWrite last) {
+    long id = Generation.writer(last.getGeneration());
+    return note.getWritersList().stream().filter(each -> each.getId() == id).findAny().orElse(null);
+  }
+
+  /** The archive may have lost its newest objects since a restore. */
+  private static boolean covers(LastWrite restored, LastWrite last) {
+    return Generation.writer(restored.getGeneration()) == Generation.writer(last.getGeneration())
+        ? last.getRevision() <= restored.getRevision()
+        : last.getClusterId() == restored.getClusterId()
+            && Generation.number(last.getGeneration())
+                < Generation.number(restored.getGeneration());
+  }
+
+  private void checkNotStale(
+      LastWrite last,
+      @Nullable Point newest,
+      ArchiveNote.@Nullable Writer known,
+      ArchiveNotes notes)
+      throws IOException, LogException {
+    // Read after the archive, a linearizable head has every write that was archived.
+    Head head = shared ? log.head() : opened;
+    boolean possible =
+        known == null
+            ? mayBeUnnoted(last, newest, notes)
+            : known.getThroughRevision() == 0 || known.getThroughRevision() >= last.getRevision();
+    if (possible
+        && head.revision() >= last.getRevision()
+        && (newest == null || continues(newest))) {
+      return;
+    }
+    if (possible) {
+      // The store will pass that revision, with other writes.
+      long through = Math.max(1, Math.min(head.revision(), last.getRevision() - 1));
+      save(
+          notes.note(),
+          with(notes.note(), Generation.writer(last.getGeneration()), through).build());
+    }
+    throw new ArchiveException(
+        "%s has writes that this store lacks, up to revision %d of generation %s%s"
+            .formatted(archive, last.getRevision(), last.getGeneration(), ADVICE));
+  }
+
+  /** Older versions note no writer, and a database's failover may lose the note. */
+  private boolean mayBeUnnoted(LastWrite last, @Nullable Point newest, ArchiveNotes notes) {
+    Ready ready = newest == null ? null : newest.generation().ready();
+    Claim claim = archive.claimIfReadable(Generation.number(last.getGeneration()));
+    boolean older =
+        claim == null ? ready != null && ready.getRunningMs() == 0 : claim.getPulseMs() == 0;
+    return older ? !notes.staleFor().equals(archive.toString()) : shared;
+  }
+
+  /**
+   * Looks for signs that the store was an old copy and has passed the archive's revision since.
+   * Pruning and damage remove such signs, and must not stop backups.
+   */
+  private boolean continues(Point newest) throws IOException, LogException {
+    Ready ready = newest.generation().ready();
+    if (ready == null) {
+      return true;
+    }
+    Head archived = Segments.decode(ready.getHead());
+    Deque<LogRow> rows = new ArrayDeque<>();
+    Point withRows =
+        archive.points(newest.generation()).stream()
+            .filter(each -> each.revision() == newest.revision())
+            .findFirst()
+            .orElse(newest);
+    try {
+      if (withRows.number() > 0) {
+        archived = Segments.read(archive, withRows, row -> keepLast(row, rows)).after();
+      }
+    } catch (ArchiveException | BucketException e) {
+      return true;
+    }
+    return hasOrPruned(rows) && (!shared || follows(archived));
+  }
+
+  private static void keepLast(LogRow row, Deque<LogRow> rows) {
+    if (rows.size() == COMPARED_ROWS) {
+      rows.removeFirst();
+    }
+    rows.addLast(row);
+  }
+
+  private boolean hasOrPruned(Deque<LogRow> rows) throws LogException {
+    for (LogRow archived : rows) {
+      LogRow own = log.rows(new long[] {archived.id()}).getFirst();
+      if (own != null && !own.equals(archived)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A database server remembers the tokens of recent batches. */
+  private boolean follows(Head archived) throws LogException {
+    if (log.head().position() < archived.position()) {
+      return false;
+    }
+    try {
+      var _ = log.changesSince(archived, 1);
+      return true;
+    } catch (LogException.Pruned e) {
+      return true;
+    } catch (LogException.Corrupt e) {
+      return false;
+    }
+  }
+
+  /** Notes the archive, and that this process and the one of its last write are this store's. */
+  void note(ArchiveEnd end, ArchiveNotes notes) throws IOException {
+    ArchiveNote note = notes.note();
+    LastWrite last = end.lastWrite();
+    if (last != null && last.getClusterId() == opened.clusterId()) {
+      ArchiveNote.Writer known = find(note, last);
+      long through = known == null ? 0 : known.getThroughRevision();
+      note = with(note, Generation.writer(last.getGeneration()), through).build();
+    }
+    save(
+        notes.note(),
+        with(note, writer, 0)
+            .setUrl(archive.toString())
+            .setMountPoint(archive.bucket().mountPoint())
+            .build());
+  }
+
+  /** Makes a writer the newest one of a note. */
+  private static ArchiveNote.Builder with(ArchiveNote note, long id, long through) {
+    List<ArchiveNote.Writer> writers = new ArrayList<>(note.getWritersList());
+    writers.removeIf(each -> each.getId() == id);
+    writers.add(ArchiveNote.Writer.newBuilder().setId(id).setThroughRevision(through).build());
+    return note.toBuilder()
+        .clearWriters()
+        .addAllWriters(writers.subList(Math.max(0, writers.size() - WRITERS_MAX), writers.size()));
+  }
+
+  private void save(ArchiveNote before, ArchiveNote note) throws IOException {
+    if (!note.equals(before)) {
+      Calls.run(store, new Command.PutMeta(ArchiveNotes.row(note)));
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveImage;
+import dev.rowan.backup.archive.ArchiveKeys;
+import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.continuous.SimulatedServer.World;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.rowanpb.BackupState;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the four promises of docs/backup.md against what clients wrote. Each has its number. */
+final class BackupPromises {
+
+  private record State(long millis, Map<String, String> keys) {}
+
+  /**
+   * What a restore gives.
+   *
+   * @param keys null if it fails
+   * @param says an error or a warning; empty for none
+   */
+  private record Result(@Nullable Map<String, String> keys, String says) {}
+
+  private final World world;
+  private final Path folder;
+
+  /** The states of the store that clients use, oldest first. */
+  private final List<State> states = new ArrayList<>(List.of(new State(-1, Map.of())));
+
+  /** Every state that any such store had. */
+  private final Set<Map<String, String>> past = new HashSet<>(Set.of(Map.of()));
+
+  /** The newest of the states that the metrics have called archived; -1 for none. */
+  private int archived = -1;
+
+  /** When each generation became ready, by its number. */
+  private final TreeMap<Long, Long> readyMillis = new TreeMap<>();
+
+  private final List<String> claims = new ArrayList<>();
+  private final List<String> earlyDeletions = new ArrayList<>();
+
+  /** Whether the newest generation has lost something. */
+  private boolean harmed;
+
+  /** Whether the writer may still be unaware of that. */
+  private boolean unnoticed;
+
+  /** Whether the loss has left a trace. */
+  private boolean traced;
+
+  ArchiveKeys savedKeys = ArchiveKeys.NONE;
+
+  BackupPromises(World world, Path folder) {
+    this.world = world;
+    this.folder = folder;
+    world.bucket.stored = this::stored;
+    world.bucket.deleting = this::deleting;
+  }
+
+  private void stored(String name) {
+    if (name.endsWith("/ready")) {
+      readyMillis.put(Generation.number(name), world.millis);
+      harmed = false;
+    } else if (name.startsWith("claims/")) {
+      claims.add(new String(world.bucket.objects.get(name), StandardCharsets.UTF_8));
+    }
+  }
+
+  private void deleting(String name) {
+    if (name.matches("0.*/(ready|\\d{8}-.*)")) {
+      Map.Entry<Long, Long> next = readyMillis.higherEntry(Generation.number(name));
+      boolean restorable = world.bucket.objects.containsKey(name.replaceFirst("/.*", "/ready"));
+      if (restorable
+          && (next == null || world.millis - next.getValue() < world.retention.toMillis())) {
+        earlyDeletions.add(name);
+      }
+    }
+  }
+
+  long claims() {
+    return claims.size();
+  }
+
+  long claimsOfOthers(SimulatedServer server) {
+    String own = Long.toUnsignedString(server.store.state().head().clusterId());
+    return claims.stream().filter(claim -> !claim.contains(own)).count();
+  }
+
+  /**
+   * @param value null for a deletion
+   */
+  void written(String key, @Nullable String value) {
+    Map<String, String> keys = new TreeMap<>(states.getLast().keys);
+    keys.compute(key, (_, _) -> value);
+    states.add(new State(world.millis, keys));
+    past.add(keys);
+  }
+
+  /** The store has stopped in order. */
+  void archivedAll() {
+    archived = states.size() - 1;
+  }
+
+  /** A restored store takes the place of the old one. */
+  void replaced(SimulatedServer server, boolean newest) throws LogException {
+    Map<String, String> keys = keys(server);
+    assertThat(past).as("2: a restore gives a state of the store").contains(keys);
+    assertThat(!newest || isArchivedOrLater(keys))
+        .as("2: a replacement has the newest state")
+        .isTrue();
+    begin(keys);
+  }
+
+  /** Another store begins an empty archive. */
+  void beganAgain(SimulatedServer server) throws LogException {
+    readyMillis.clear();
+    past.add(keys(server));
+    begin(keys(server));
+  }
+
+  private void begin(Map<String, String> keys) {
+    states.clear();
+    states.add(new State(world.millis, keys));
+    archived = -1;
+  }
+
+  private static Map<String, String> keys(SimulatedServer server) throws LogException {
+    Map<String, String> keys = new TreeMap<>();
+    BackedUpStores.Content.of(server.store.log())
+        .keys()
+        .forEach((key, row) -> keys.put(key, row.value().toStringUtf8()));
+    return keys;
+  }
+
+  void harm(List<String> names) {
+    String newest = "%06d".formatted(readyMillis.lastKey());
+    harmed |= names.stream().anyMatch(name -> name.contains(newest));
+    unnoticed = harmed;
+    traced = world.bucket.objects.containsKey("alive");
+    if (world.bucket.names("claims/.*").isEmpty()) {
+      // The numbers may begin again.
+      readyMillis
+          .keySet()
+          .removeIf(number -> world.bucket.names("%06d-.*".formatted(number)).isEmpty());
+    }
+  }
+
+  /** The writer has had the time to notice a loss. */
+  void mustBeNoticed() {
+    unnoticed = false;
+  }
+
+  /** Whether the metrics say that the archive has every write. */
+  boolean isCurrent(SimulatedServer server) {
+    return !harmed && archived == states.size() - 1 && isArchiving(server.state());
+  }
+
+  private static boolean isArchiving(BackupState state) {
+    return state.getLagMs() <= SimulatedServer.INTERVAL.toMillis()
+        && state.getOldestMs() != 0
+        && !state.getFailingList().contains("snapshot")
+        && !state.getFailingList().contains("segment");
+  }
+
+  void check(@Nullable SimulatedServer server) throws IOException, LogException {
+    assertThat(earlyDeletions).as("4: nothing within the retention is deleted").isEmpty();
+    BackupState state = server == null ? BackupState.getDefaultInstance() : server.state();
+    boolean healthy = isArchiving(state);
+    for (int i = archived + 1; healthy && i < states.size(); i++) {
+      archived = states.get(i).millis < world.millis - state.getLagMs() ? i : archived;
+    }
+    Result result = restore();
+    Map<String, String> keys = result.keys;
+    if (keys != null) {
+      assertThat(past).as("2: a restore gives a state of the store").contains(keys);
+    }
+    boolean newest = archived < 0 || (keys != null && isArchivedOrLater(keys));
+    if (harmed) {
+      assertThat(newest || !traced || !result.says.isEmpty())
+          .as("2: a restore says what it lacks")
+          .isTrue();
+      assertThat(newest || unnoticed || !healthy).as("1: a loss is noticed").isTrue();
+    } else {
+      assertThat(newest)
+          .as(
+              "%s; %s",
+              healthy ? "1: healthy means restorable" : "2: a restore gives the newest state",
+              result.says)
+          .isTrue();
+    }
+  }
+
+  private boolean isArchivedOrLater(Map<String, String> keys) {
+    return archived < 0
+        || states.subList(archived, states.size()).stream()
+            .anyMatch(each -> each.keys.equals(keys));
+  }
+
+  private Result restore() throws LogException {
+    Archive archive = new Archive(world.bucket.elsewhere(), savedKeys, "archive");
+    try {
+      Chain chain = Chain.find(archive, null);
+      if (chain == null) {
+        return new Result(null, "there is no backup");
+      }
+      Map<String, String> keys = new TreeMap<>();
+      try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, Progress.IGNORED)) {
+        image.rows(
+            row ->
+                keys.compute(
+                    row.key().toStringUtf8(),
+                    (_, _) -> row.deleted() ? null : row.value().toStringUtf8()),
+            Progress.IGNORED);
+      }
+      return new Result(keys, archive.unfinished());
+    } catch (IOException e) {
+      return new Result(null, String.valueOf(e.getMessage()));
+    }
+  }
+}

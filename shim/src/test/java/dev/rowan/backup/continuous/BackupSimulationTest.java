@@ -1,0 +1,65 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Folders;
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Drawn histories keep the promises of a continuous backup. */
+@Suite.Ci
+@Suite.Seeds
+// Also in .ci/long backup, whose annotation would take it out of CI.
+@Tag("backup")
+final class BackupSimulationTest {
+
+  private static final int HISTORIES = Integer.getInteger("rowan.backup.histories", 60);
+
+  @TempDir Path folder;
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void noHistoryBreaksAPromise() throws InterruptedException {
+    long first = Seed.get();
+    List<Future<?>> histories = new ArrayList<>();
+    List<String> broken = new ArrayList<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(3)) {
+      for (int i = 0; i < HISTORIES; i++) {
+        long seed = first + i;
+        histories.add(threads.submit(() -> run(seed)));
+      }
+      for (Future<?> history : histories) {
+        try {
+          history.get();
+        } catch (ExecutionException e) {
+          System.out.println(e.getCause().getMessage());
+          broken.add(e.getCause().getMessage());
+        }
+      }
+    }
+    System.out.printf("%d histories, %d broke a promise%n", HISTORIES, broken.size());
+    assertThat(broken).isEmpty();
+  }
+
+  private Path run(long seed) throws Exception {
+    Path own = folder.resolve("history-" + seed);
+    try {
+      SimulatedBackup.run(seed, own);
+    } finally {
+      Folders.delete(own);
+    }
+    return own;
+  }
+}

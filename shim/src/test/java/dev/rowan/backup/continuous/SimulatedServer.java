@@ -1,0 +1,165 @@
+package dev.rowan.backup.continuous;
+
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveKeys;
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.bucket.Bucket;
+import dev.rowan.backup.bucket.BucketConfig;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.rowanpb.BackupState;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.Store;
+import dev.rowan.store.StoreConfig;
+import dev.rowan.store.apply.Command;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+
+/** A store with its backup, in a {@link SimulatedBackup}. A shared store has two instances. */
+final class SimulatedServer {
+
+  static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  /** What all servers of a history have in common. Not thread-safe. */
+  static final class World {
+    final SimulatedBucket bucket = new SimulatedBucket();
+    long millis;
+    Duration clockError = Duration.ZERO;
+    ArchiveKeys keys = ArchiveKeys.NONE;
+    Duration retention = Duration.ofDays(2);
+    boolean shared;
+    int boots;
+
+    Instant now() {
+      return Instant.parse("2026-01-01T00:00:00Z").plusMillis(millis).plus(clockError);
+    }
+
+    Archive archive(Bucket through) {
+      return new Archive(through, keys, "archive");
+    }
+
+    BackupConfig config(Endpoint disk) {
+      var archive = new ArchiveConfig(new BucketConfig.Folder(Path.of("/archive")), keys);
+      return new BackupConfig(archive, INTERVAL, retention, disk.spoolFolder(), false);
+    }
+
+    Clocks clocks() {
+      return new Clocks(this::now, () -> millis);
+    }
+  }
+
+  /** One attempt of {@code --restore-if-empty}. Returns whether the server may start. */
+  interface Restoring {
+    boolean attempt() throws StartException, LogException;
+  }
+
+  final Endpoint.Sqlite disk;
+  final Store store;
+  final FaultyBucket link;
+  private final World world;
+  private final List<Archiver> instances = new ArrayList<>();
+  private int leader;
+
+  SimulatedServer(World world, Endpoint.Sqlite disk) throws LogException {
+    this.world = world;
+    this.disk = disk;
+    store =
+        Store.open(disk.open(true), StoreConfig.DEFAULTS, Host.of(MemoryBudget.ofHeap(), _ -> {}));
+    link = new FaultyBucket(world.bucket);
+    for (int i = 0; i < (world.shared ? 2 : 1); i++) {
+      instances.add(instance(i));
+    }
+    run(new Command.BeginTerm(store.identity().term()));
+  }
+
+  private Archiver instance(int number) {
+    long place = world.shared ? 0 : Objects.hash(disk, world.boots);
+    Seat seat = new Seat(() -> leader == number, world.shared, place);
+    return new Archiver(
+        store, world.archive(link), world.config(disk), world.clocks(), seat, () -> {});
+  }
+
+  static Restoring restoring(World world, Endpoint disk) {
+    var restore =
+        new EmptyStoreRestore(
+            world.config(disk), () -> world.archive(world.bucket), world.clocks(), () -> false);
+    return () -> restore.attempt(disk);
+  }
+
+  static void restore(World world, Endpoint disk, Moment at)
+      throws IOException, LogException, CommandException {
+    var plan = new ArchiveRestore.Plan(_ -> 0, false, "");
+    var target = new ArchiveRestore.Target(disk, null);
+    var _ = ArchiveRestore.restore(world.archive(world.bucket), at, plan, target, Progress.IGNORED);
+  }
+
+  void tick() {
+    for (Archiver instance : instances) {
+      var _ = instance.archiveChanges();
+      instance.keepUp();
+      instance.beat();
+    }
+  }
+
+  /** Another instance leads. The leader may have crashed and started again. */
+  void changeLeader(boolean crash) {
+    int before = leader;
+    leader = (leader + 1) % instances.size();
+    if (crash && before != leader) {
+      instances.set(before, instance(before)).end();
+    }
+  }
+
+  BackupState state() {
+    return instances.get(leader).status().state();
+  }
+
+  String errors() {
+    return Arrays.stream(BackupTask.values())
+        .map(instances.get(leader).status()::error)
+        .filter(Objects::nonNull)
+        .toList()
+        .toString();
+  }
+
+  void run(Command<?> command) {
+    var _ = SmallStore.await(store.sequencer().submit(command));
+  }
+
+  long revision() {
+    return store.index().view().revision();
+  }
+
+  void put(String key, String value) {
+    run(new Command.Put(SmallStore.request(key, value).build()));
+  }
+
+  void compact() {
+    if (revision() > store.index().view().compactRevision()) {
+      run(new Command.Compact(CompactionRequest.newBuilder().setRevision(revision()).build()));
+    }
+  }
+
+  void stop(boolean crash) {
+    for (Archiver instance : instances) {
+      var _ = crash || instance.finish();
+      instance.end();
+    }
+    instances.clear();
+    store.close();
+  }
+}
