@@ -148,7 +148,8 @@ final class BackupPromises {
 
   void harm(List<String> names) {
     String newest = "%06d".formatted(readyMillis.lastKey());
-    harmed |= names.stream().anyMatch(name -> name.startsWith(newest) || name.equals("claims/" + newest));
+    harmed |=
+        names.stream().anyMatch(name -> name.startsWith(newest) || name.equals("claims/" + newest));
     unnoticed = harmed;
     traced = world.bucket.objects.containsKey("alive");
     if (world.bucket.names("claims/.*").isEmpty()) {
