@@ -94,13 +94,11 @@ final class InspectOptions {
       deployments/default/. Without a PREFIX, Rowan lists all objects of Kubernetes. This brings a
       deleted namespace back:
 
-        rowan deleted --namespace shop --since 2h --output manifest --show-secrets |
-          kubectl apply --server-side -f -
+        rowan deleted --namespace shop --since 2h --output manifest --show-secrets > shop.yaml
+        kubectl apply --server-side -f shop.yaml
 
-      It brings back what existed when the deletion began, and names what it leaves out. Run it again
-      if kubectl reports that a kind is missing. Then return the objects to their owners and to Helm:
-        rowan deleted --namespace shop --since 2h --output ownership --show-secrets |
-          kubectl replace -f -
+      The file has what existed when the deletion began. Read the summary before you apply it: it names
+      what is left out, and the commands to run next.
 
         --since <time>, --until <time>
             Only deletions after the one and up to the other. Default: all that are known.
@@ -202,7 +200,7 @@ final class InspectOptions {
       throws UsageException {
     boolean database = DATABASE.stream().anyMatch(flag -> given.flags().containsKey(flag.key()));
     if (!database) {
-      return new Store.Served(RemoteOptions.servers(given, env));
+      return new Store.Served(RemoteOptions.servers(given, env), RemoteOptions.flags(given));
     }
     for (String flag : RemoteOptions.FLAGS) {
       if (given.flags().containsKey(flag)) {

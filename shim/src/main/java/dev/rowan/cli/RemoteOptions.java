@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The flags and variables by which etcdctl finds its servers. */
@@ -55,6 +57,14 @@ final class RemoteOptions {
   /** The servers that are named, or the one on this machine. */
   static List<LiveSource> servers(Arguments given, Map<String, String> env) throws UsageException {
     return new RemoteOptions(given, env).servers();
+  }
+
+  /** The flags that a later command needs to reach the same servers. They hold no password. */
+  static List<String> flags(Arguments given) {
+    return Stream.of(ENDPOINTS, CACERT, CERT, KEY)
+        .filter(given.flags()::containsKey)
+        .map(flag -> "--" + flag + "=" + Objects.requireNonNull(given.flags().get(flag)).text())
+        .toList();
   }
 
   private List<LiveSource> servers() throws UsageException {

@@ -2,6 +2,7 @@ package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.Main;
 import dev.rowan.embed.EmbeddedRowan;
@@ -12,6 +13,7 @@ import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.rowan.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
@@ -101,9 +103,45 @@ class HistoryCommandsTest {
     }
   }
 
+  @Test
+  void anExcludedPrefixIsALossAndComesFirst() throws Exception {
+    withServer(
+        (channel, at) -> {
+          for (String name : List.of("settings", "kube-root-ca.crt")) {
+            put(
+                channel,
+                "/registry/configmaps/shop/" + name,
+                """
+                {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "%s", "namespace": "shop"}}
+                """
+                    .formatted(name));
+            delete(channel, "/registry/configmaps/shop/" + name);
+          }
+          var _ =
+              KVGrpc.newBlockingStub(channel)
+                  .compact(CompactionRequest.newBuilder().setRevision(5).setPhysical(true).build());
+
+          assertThat(run("deleted", "-n", "shop", "-o", "manifest", at).err().lines())
+              .containsExactly(
+                  "rowan: Left out, because the history doesn't keep compacted keys with this prefix (--history-exclude):",
+                  "    /registry/secrets/",
+                  "rowan: Kubernetes generates these by itself: 1 ConfigMap",
+                  "rowan: objects in the manifests: 1. Left out, apart from those that Kubernetes generates: 1, where a whole prefix counts as one",
+                  "rowan: apply the manifests with kubectl apply --server-side. Then run:",
+                  "    rowan deleted --namespace=shop --output=ownership --show-secrets "
+                      + at
+                      + " | kubectl replace -f -");
+          assertThat(run("deleted", "secrets", "-n", "shop", "-o", "manifest", at).err())
+              .contains("--history-exclude");
+        },
+        "--history-exclude=/registry/events/,/registry/secrets/");
+  }
+
   /** Runs a test against a server with a history. */
-  private void withServer(BiConsumer<ManagedChannel, String> test) throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+  private void withServer(BiConsumer<ManagedChannel, String> test, String... flags)
+      throws Exception {
+    try (EmbeddedRowan server =
+        SingleServer.start(folder, ObjectArrays.concat("--history-retention=1h", flags))) {
       URI url = server.clientUrl();
       ManagedChannel channel =
           Grpc.newChannelBuilder(

@@ -27,6 +27,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +50,8 @@ final class UndeleteIT {
   /** Objects with new names, which their controllers choose. */
   private static final Pattern GENERATED =
       Pattern.compile("(Event|EndpointSlice) .*|Pod .*-\\w{5}|ReplicaSet .*");
+
+  @TempDir Path folder;
 
   @ParameterizedTest
   @ValueSource(strings = {"SQLite", "PostgreSQL"})
@@ -86,6 +90,68 @@ final class UndeleteIT {
       cluster.run("kubectl delete -n shop clusters.example.com prod");
       cluster.run("kubectl wait -n shop --for=delete plane/masters secret/sealed --timeout=120s");
     }
+  }
+
+  @Test
+  void thePrintedCommandsBringBackHeldRolloutsAndEncryptedSecrets() throws Exception {
+    try (Server store = Rowan.overSqlite("--history-retention=24h");
+        Cluster cluster =
+            new Cluster(
+                store, "--encryption-provider-config=" + FILES + "encrypted-secrets.yaml")) {
+      cluster.start();
+      String images = holdRollouts(cluster);
+      cluster.run("kubectl delete namespace shop --wait=false");
+      cluster.run(
+          "kubectl wait namespace/shop --for=condition=NamespaceFinalizersRemaining --timeout=120s");
+
+      String blocked = cluster.attempt("rowan deleted -n shop").err();
+      assertThat(blocked).contains("configmap/guarded waits for the finalizers");
+      cluster.run(String.join(" && ", commands(blocked)));
+      cluster.run("kubectl wait --for=delete namespace/shop --timeout=120s");
+      compact(store);
+
+      List<String> next = commands(cluster.attempt(command("rowan deleted")).err());
+      cluster.run(command("kubectl apply"));
+      awaitImages(cluster, images);
+      assertThat(next).hasSize(3);
+      cluster.run(next.getFirst());
+      Cluster.Output secrets = cluster.attempt(next.get(1));
+      assertThat(secrets.status()).as(secrets.err()).isOne();
+      cluster.run(String.join(" && ", commands(secrets.err())));
+      cluster.run("kubectl delete -n shop pod db-0");
+
+      awaitImages(cluster, images);
+      assertThat(cluster.run("kubectl get -n shop secrets -o jsonpath={.items[*].data.password}"))
+          .isEqualTo("bWFkZS11cA== bWFkZS11cA==");
+    }
+  }
+
+  /** Returns the images of the pods. */
+  private static String holdRollouts(Cluster cluster) throws IOException {
+    cluster.run(
+        "kubectl create namespace shop && kubectl create -n shop -f " + FILES + "rollouts.yaml");
+    awaitImages(cluster, "db:15 db:15 db:15 web:1 web:1");
+    cluster.run("kubectl -n shop rollout pause deployment/web");
+    cluster.run("kubectl -n shop set image deployment/web web=web:2");
+    cluster.run("kubectl -n shop set image statefulset/db db=db:16");
+    cluster.run(
+        "kubectl -n shop wait statefulset/db --for=jsonpath={.status.observedGeneration}=2");
+    cluster.run("kubectl -n shop delete pod db-2 --ignore-not-found");
+    String uid = cluster.run("kubectl get -n shop deployment web -o jsonpath={.metadata.uid}");
+    cluster.run(
+        """
+        kubectl patch -n shop secret owned --type merge -p '{"metadata": {"ownerReferences":
+          [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "%s"}]}}'
+        """
+            .formatted(uid));
+    String images = "db:15 db:15 db:16 web:1 web:1";
+    awaitImages(cluster, images);
+    return images;
+  }
+
+  private static void awaitImages(Cluster cluster, String images) {
+    String get = "kubectl get -n shop pods -o jsonpath={.items[*].spec.containers[0].image}";
+    await().atMost(SETTLED_MAX).untilAsserted(() -> assertThat(cluster.run(get)).isEqualTo(images));
   }
 
   private static void install(Cluster cluster) throws IOException {
@@ -134,8 +200,8 @@ final class UndeleteIT {
   }
 
   /** Follows the page. Returns the summary of the first command. */
-  private static String undelete(Cluster cluster) throws IOException {
-    String apply = command("--output manifest");
+  private String undelete(Cluster cluster) throws IOException {
+    String apply = command("rowan deleted") + " && " + command("kubectl apply");
     Cluster.Output first = cluster.attempt(apply);
     assertThat(first.status()).as(first.err()).isZero();
     System.out.println(first.err());
@@ -148,26 +214,31 @@ final class UndeleteIT {
               .contains("kind: Plane");
         });
     // The LimitRange refuses every update of the claim, as it did before the deletion.
-    String replace = command("--output ownership");
+    String replace = commands(first.err()).getLast();
     await()
         .atMost(SETTLED_MAX)
         .untilAsserted(() ->
             assertThat(cluster.attempt(replace).err())
                 .contains("objects in the manifests: 1 ", "maximum storage usage"));
-    cluster.run("rowan undelete pdb -n shop --write");
+    cluster.run(commands(first.err()).getFirst());
     assertThat(cluster.attempt(apply).err())
         .contains("objects in the manifests: 0")
         .doesNotContain("other content");
     return first.err();
   }
 
-  private static String command(String output) throws IOException {
+  private String command(String program) throws IOException {
     return Files.readAllLines(PAGE).stream()
-        .filter(
-            line -> line.startsWith("$ rowan deleted --namespace shop") && line.contains(output))
+        .filter(line -> line.startsWith("$ " + program))
         .findFirst()
         .orElseThrow()
-        .substring(2);
+        .substring(2)
+        .replace("shop.yaml", folder.resolve("shop.yaml").toString());
+  }
+
+  /** The commands that Rowan has printed. */
+  private static List<String> commands(String notes) {
+    return notes.lines().filter(line -> line.matches(" +(rowan|kubectl) .*")).toList();
   }
 
   private static void compare(
@@ -202,6 +273,8 @@ final class UndeleteIT {
                 "Pod shop/db-0",
                 "metadata.annotations.kubernetes.io/limit-ranger spec.containers[0].resources.limits.cpu spec.containers[0].resources.requests.cpu"));
     differing.remove("PersistentVolumeClaim shop/data");
+    // The summary only counts what controllers create.
+    differing.remove("Pod shop/db-0");
     assertThat(summary).contains(differing.keySet());
   }
 

@@ -225,6 +225,52 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
+  void whatKubernetesGeneratesIsNoIncident() {
+    String pod =
+        """
+        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "%s", "namespace": "calm",
+         "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": %b}]}}
+        """;
+    for (String name : new String[] {"written", "generated"}) {
+      shop.put("/registry/pods/calm/" + name, pod.formatted(name, name.equals("generated")));
+      shop.delete("/registry/pods/calm/" + name);
+    }
+
+    open("deleted?namespace=calm");
+    awaitText("#summary", "1 deletion in 1 incident");
+    awaitText("tbody", "Pod written");
+    assertThat(browser.run("return document.querySelectorAll('.bars .deleted').length").getAsInt())
+        .isOne();
+    browser.click("#noise");
+    awaitText("#summary", "2 deletions");
+
+    open("");
+    awaitText("#recent", "Pod written in calm");
+    awaitText("main", "no continuous backup");
+  }
+
+  @Test
+  void summariesNameThePathAlsoLive() {
+    String key = "/registry/deployments/paths/web";
+    String web =
+        """
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "labels": {"a.b/c": "%s"}},
+         "spec": {"containers": [{"name": "web", "env": [{"name": "A", "value": "%1$s"}%s]}]}}
+        """;
+    long first = shop.put(key, web.formatted("1", ""));
+    open("live?namespace=paths");
+    awaitText("#summary", "Watching");
+    shop.put(key, web.formatted("2", ", {\"name\": \"LOG\", \"value\": \"debug\"}"));
+    awaitText("tbody", "labels a.b/c: 1 → 2, env A value: 1 → 2, env LOG: added");
+
+    open("changes?namespace=paths&at=" + first);
+    awaitText("#past time", ":");
+ awaitText("#past", "revision " + first);
+    browser.type("#since", "2h ago" + Browser.ENTER);
+    await().until(() -> place().contains("since="));
+  }
+
+  @Test
   void changesSayWhatChangedAndHideLeases() {
     shop.put("/registry/leases/shop/leader", "");
     open("changes?namespace=shop");

@@ -40,7 +40,13 @@ public final class ChangeSummary {
         ? summary
         : summary
             .setKind(object.kind())
-            .setManager(object.managers().changerSince(ManagedFields.NONE, "", false));
+            .setManager(object.managers().changerSince(ManagedFields.NONE, List.of(), false));
+  }
+
+  /** Explains the deletion of a value. */
+  public static Explanation.Builder ofDeletion(ByteString key, ByteString value) {
+    KubernetesObject object = KubernetesObject.of(key, value);
+    return Explanation.newBuilder().setGenerated(object != null && Manifests.isRoutine(object));
   }
 
   /** Explains a later value. Values that can't be decoded have no differences. */
@@ -54,7 +60,7 @@ public final class ChangeSummary {
         compare(old, now, showSecrets, summary.setKind(now.kind()));
       } else if (old == null && now == null && isText(key, before) && isText(key, after)) {
         add(
-            ValueChanges.of(
+            ValueChanges.brief(
                 ValueChanges.fields(Undecoded.plain(before)),
                 ValueChanges.fields(Undecoded.plain(after))),
             summary);
@@ -74,12 +80,13 @@ public final class ChangeSummary {
   private static void compare(
       KubernetesObject old, KubernetesObject now, boolean showSecrets, Explanation.Builder summary)
       throws IOException {
-    addDifferences(old, now, !showSecrets && (old.isSecret() || now.isSecret()), summary);
-    String field = summary.getDifferencesCount() == 0 ? "" : summary.getDifferences(0).getField();
-    summary.setManager(now.managers().changerSince(old.managers(), field, summary.getStatusOnly()));
+    List<String> path =
+        addDifferences(old, now, !showSecrets && (old.isSecret() || now.isSecret()), summary);
+    summary.setManager(now.managers().changerSince(old.managers(), path, summary.getStatusOnly()));
   }
 
-  private static void addDifferences(
+  /** Returns the steps to the first field that differs. */
+  private static List<String> addDifferences(
       KubernetesObject old, KubernetesObject now, boolean hidden, Explanation.Builder summary)
       throws IOException {
     JsonObject before = withoutBookkeeping(old.decode());
@@ -96,10 +103,13 @@ public final class ChangeSummary {
     }
     JsonObject statusBefore = takeStatus(before);
     JsonObject statusAfter = takeStatus(after);
-    add(ValueChanges.of(before, after), summary);
-    if (summary.getDifferencesCount() == 0) {
-      add(ValueChanges.of(statusBefore, statusAfter), summary.setStatusOnly(true));
+    ValueChanges changes = ValueChanges.brief(before, after);
+    if (changes.count() == 0 && summary.getDifferencesCount() == 0) {
+      changes = ValueChanges.brief(statusBefore, statusAfter);
+      summary.setStatusOnly(true);
     }
+    add(changes, summary);
+    return changes.firstPath();
   }
 
   private static JsonObject withoutBookkeeping(JsonObject tree) {

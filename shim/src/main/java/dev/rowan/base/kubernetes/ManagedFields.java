@@ -1,7 +1,6 @@
 package dev.rowan.base.kubernetes;
 
 import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -13,8 +12,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -182,40 +181,53 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * The manager that made a change; empty if none has left a trace. A change gives its manager's
-   * entry a new time. Times count in seconds, so the holder of a changed field decides otherwise.
+   * The manager that made a change; empty if that is uncertain. A change gives its manager's entry
+   * a new time. Times count in seconds, so the holder of a changed field decides otherwise.
    *
-   * @param field the name of a field that has changed, at any level
+   * @param path as {@link ValueChanges#firstPath} has it
    */
-  String changerSince(ManagedFields before, String field, boolean status) {
+  String changerSince(ManagedFields before, List<String> path, boolean status) {
     Map<String, String> times = new HashMap<>();
     before.entries.forEach(entry -> times.put(entry.identity(), entry.time()));
-    Comparator<Entry> likeliest =
-        Comparator.comparing((Entry entry) -> entry.isStatus() == status)
-            .thenComparing(Entry::time);
-    return entries.stream()
-        .filter(entry -> !entry.time().equals(times.get(entry.identity())))
-        .max(likeliest)
-        .or(() -> soleHolder("f:" + field))
-        .map(Entry::manager)
-        .orElse("");
-  }
-
-  private Optional<Entry> soleHolder(String field) {
+    List<Entry> renewed =
+        where(entries, entry -> !entry.time().equals(times.get(entry.identity())));
     String newest = entries.stream().map(Entry::time).max(Comparator.naturalOrder()).orElse("");
-    List<Entry> holders =
-        entries.stream()
-            .filter(entry -> entry.time().equals(newest) && has(entry.fields(), field))
-            .toList();
-    return holders.size() == 1 ? Optional.of(holders.getFirst()) : Optional.empty();
+    List<Entry> likely =
+        switch (renewed.size()) {
+          case 0 ->
+              where(
+                  entries,
+                  entry ->
+                      entry.time().equals(newest)
+                          && !path.isEmpty()
+                          && holds(entry.fields(), path));
+          case 1 -> renewed;
+          default -> where(renewed, entry -> entry.isStatus() == status);
+        };
+    List<String> managers = likely.stream().map(Entry::manager).distinct().toList();
+    return managers.size() == 1 ? managers.getFirst() : "";
   }
 
-  private static boolean has(JsonObject fields, String name) {
-    for (JsonElement inner : fields.asMap().values()) {
-      if (inner instanceof JsonObject object && has(object, name)) {
-        return true;
-      }
+  private static List<Entry> where(List<Entry> entries, Predicate<Entry> wanted) {
+    return entries.stream().filter(wanted).toList();
+  }
+
+  /** A field is "f:NAME", and an item "k:" with its keys. An atomic list has no items there. */
+  private static boolean holds(JsonObject fields, List<String> path) {
+    if (path.isEmpty()) {
+      return true;
     }
-    return fields.has(name);
+    String step = path.getFirst();
+    List<String> rest = path.subList(1, path.size());
+    if (step.startsWith(".")) {
+      return fields.get("f:" + step.substring(1)) instanceof JsonObject field && holds(field, rest);
+    }
+    String name = ":\"" + step.substring(1, step.lastIndexOf(']')) + "\"";
+    return fields.isEmpty()
+        || fields.keySet().stream()
+            .anyMatch(key ->
+                key.startsWith("k:")
+                    && key.contains(name)
+                    && holds(Json.object(fields, key), rest));
   }
 }

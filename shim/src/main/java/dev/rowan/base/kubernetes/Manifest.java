@@ -2,7 +2,6 @@ package dev.rowan.base.kubernetes;
 
 import dev.rowan.proto.rowanpb.ManifestEntry;
 import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Manifest(String yaml, @Nullable ManifestEntry entry) {
   /** An object's document. Comments before it name the changes. */
-  static Manifest of(KubernetesObject object, Fate fate, List<String> changes, String yaml) {
+  static Manifest of(ManifestEntry entry, String yaml) {
     StringBuilder text = new StringBuilder();
-    changes.forEach(change -> text.append(comment(change)));
-    return new Manifest(text + yaml, entry(object).setFate(fate).addAllChanges(changes).build());
+    entry.getChangesList().forEach(change -> text.append(comment(change)));
+    entry.getCommandsList().forEach(command -> text.append(comment("Then run: " + command)));
+    return new Manifest(text + yaml, entry);
   }
 
   /** The file has a comment for an object that is left out, unless Kubernetes generates it. */

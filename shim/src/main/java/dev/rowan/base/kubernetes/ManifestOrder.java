@@ -37,6 +37,7 @@ final class ManifestOrder {
           "CompositePodGroup",
           "PodGroup",
           "PodDisruptionBudget",
+          "ControllerRevision",
           "Pod",
           "LimitRange",
           "DaemonSet",

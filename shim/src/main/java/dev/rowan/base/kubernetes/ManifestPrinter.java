@@ -1,9 +1,9 @@
 package dev.rowan.base.kubernetes;
 
 import com.google.gson.JsonObject;
+import dev.rowan.proto.rowanpb.ManifestEntry;
 import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Prints the manifest of one object, once all related objects are known. Not thread-safe. */
@@ -20,7 +20,7 @@ final class ManifestPrinter {
 
   /** Changes an object's tree into its manifest. Returns false if it needs none. */
   private interface Edit {
-    boolean apply(JsonObject tree, List<String> changes) throws IOException;
+    boolean apply(JsonObject tree, ManifestEntry.Builder entry) throws IOException;
   }
 
   /** The manifest that creates an object. */
@@ -28,8 +28,20 @@ final class ManifestPrinter {
     return print(
         object,
         Fate.INCLUDED,
-        (tree, changes) -> {
-          prepare(object, tree, changes);
+        (tree, entry) -> {
+          prepare(object, tree, entry);
+          return true;
+        });
+  }
+
+  /** The manifest of an object that a {@link HeldRollout} needs, and adopts. */
+  Manifest held(KubernetesObject object) {
+    return print(
+        object,
+        Fate.INCLUDED,
+        (tree, entry) -> {
+          Json.object(tree, "metadata").remove("ownerReferences");
+          prepare(object, tree, entry);
           return true;
         });
   }
@@ -40,28 +52,32 @@ final class ManifestPrinter {
         print(
             gate,
             Fate.INCLUDED,
-            (tree, changes) -> {
-              prepare(gate, tree, changes);
-              changes.clear();
-              changes.add(
+            (tree, entry) -> {
+              prepare(gate, tree, entry);
+              entry.clearChanges();
+              entry.addChanges(
                   "This object comes again at the end, with the parts that may refuse others.");
               return Gates.open(tree);
             });
     return new Manifest(opened.yaml(), null);
   }
 
-  private void prepare(KubernetesObject object, JsonObject tree, List<String> changes) {
+  private void prepare(KubernetesObject object, JsonObject tree, ManifestEntry.Builder entry) {
     ManagedFields managers = object.managers();
     if (!owners.update(tree, object.namespace())) {
-      changes.add("Its owner doesn't exist now. Once it does, a second run adds the reference.");
+      entry.addChanges(
+          "Its owner doesn't exist now. Once it does, a second run adds the reference.");
     }
     if (object.is("", "PersistentVolumeClaim")) {
-      volumes.bind(tree, changes::add);
+      volumes.bind(tree, entry);
     }
-    new ServerFields(object, tree, managers, changes::add).remove();
+    if (HeldRollout.of(object, tree) != null) {
+      HeldRollout.describe(object, tree, entry);
+    }
+    new ServerFields(object, tree, managers, entry::addChanges).remove();
     List<String> appliers = managers.appliers();
     if (!appliers.isEmpty()) {
-      changes.add(
+      entry.addChanges(
           "Its fields belonged to %s, whose next apply conflicts until --output ownership returns them."
               .formatted(String.join(" and ", appliers)));
     }
@@ -75,9 +91,9 @@ final class ManifestPrinter {
     return print(
         now,
         Fate.UPDATED,
-        (tree, changes) -> {
-          new ServerFields(now, tree, now.managers(), changes::add).removeState();
-          return giveOwners(now, tree, former, changes);
+        (tree, entry) -> {
+          new ServerFields(now, tree, now.managers(), entry::addChanges).removeState();
+          return giveOwners(now, tree, former, entry);
         });
   }
 
@@ -91,7 +107,7 @@ final class ManifestPrinter {
     return print(
         now,
         Fate.UPDATED,
-        (tree, changes) -> {
+        (tree, entry) -> {
           JsonObject metadata = Json.object(tree, "metadata");
           metadata.addProperty("resourceVersion", Long.toString(revision));
           ManagedFields managers = now.managers();
@@ -99,18 +115,18 @@ final class ManifestPrinter {
           boolean displaced = managers.displaces(formerManagers);
           if (displaced) {
             metadata.add("managedFields", managers.returnedTo(formerManagers));
-            changes.add("It gets its field managers back.");
+            entry.addChanges("It gets its field managers back.");
           }
-          return giveOwners(now, tree, former, changes) || displaced;
+          return giveOwners(now, tree, former, entry) || displaced;
         });
   }
 
   private boolean giveOwners(
-      KubernetesObject now, JsonObject tree, KubernetesObject former, List<String> changes)
+      KubernetesObject now, JsonObject tree, KubernetesObject former, ManifestEntry.Builder entry)
       throws IOException {
     boolean given = owners.giveBack(tree, former.decode(), now.namespace());
     if (given) {
-      changes.add("It gets its owners back.");
+      entry.addChanges("It gets its owners back.");
     }
     return given;
   }
@@ -122,18 +138,18 @@ final class ManifestPrinter {
       if (hidden) {
         SecretValues.hideCopies(tree); // first, because the edit may remove a token
       }
-      List<String> changes = new ArrayList<>();
-      if (!edit.apply(tree, changes)) {
+      ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);
+      if (!edit.apply(tree, entry)) {
         return new Manifest("", null);
       }
       ServedVersion.replace(tree);
       if (hidden && SecretValues.hide(tree)) {
-        changes.add("The values are hidden. kube-apiserver refuses this Secret without them.");
+        entry.addChanges("The values are hidden. kube-apiserver refuses this Secret without them.");
       }
       if (hidden && SecretValues.removeCopies(tree)) {
-        changes.add("Left out: annotations of this Secret that may hold its values.");
+        entry.addChanges("Left out: annotations of this Secret that may hold its values.");
       }
-      return Manifest.of(object, fate, changes, YamlPrinter.print(tree));
+      return Manifest.of(entry.build(), YamlPrinter.print(tree));
     } catch (IOException e) {
       return Manifest.undecoded(object, Omission.UNDECODED);
     } catch (LimitException e) {

@@ -5,10 +5,12 @@ import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.ManifestEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -50,6 +52,9 @@ public final class Manifests {
   /** Services that select pods, as namespace/name: a controller maintains their Endpoints. */
   private final Set<String> services = new HashSet<>();
 
+  /** The workloads of the manifests that hold a rollout, by their uids. */
+  private final Map<String, HeldRollout> held = new HashMap<>();
+
   private long bytes;
 
   /** A document that is printed on demand. */
@@ -76,6 +81,11 @@ public final class Manifests {
       return;
     }
     expect(object);
+    JsonObject tree = object.group().equals("apps") ? object.tree() : null;
+    HeldRollout rollout = tree == null ? null : HeldRollout.of(object, tree);
+    if (rollout != null && !object.uid().isEmpty()) {
+      held.put(object.uid(), rollout);
+    }
     Omission why = omission(object);
     if (why != null) {
       leaveOut(object, why);
@@ -102,7 +112,11 @@ public final class Manifests {
   }
 
   private Manifest print(KubernetesObject object) {
-    if (isControlled(object)) {
+    HeldRollout rollout = rolloutOf(object);
+    if (rollout != null && rollout.needs(object)) {
+      return printer.held(object);
+    }
+    if (rollout != null || isControlled(object)) {
       return Manifest.without(
           Manifest.entry(object), Omission.controlledBy(object.controller().kind()));
     }
@@ -260,10 +274,15 @@ public final class Manifests {
     return why != null && why.fate() == ManifestEntry.Fate.GENERATED;
   }
 
+  private @Nullable HeldRollout rolloutOf(KubernetesObject dependent) {
+    return isRecreatedByController(dependent) ? held.get(dependent.controller().uid()) : null;
+  }
+
   /** Whether the controller that recreates the object exists, or is among the manifests. */
   public boolean isControlled(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
     return isRecreatedByController(object)
+        && rolloutOf(object) == null
         && (expected.contains(controller.uid())
             || controllers.uidNow(controller, object.namespace()) != null);
   }

@@ -1,6 +1,8 @@
 package dev.rowan.base.kubernetes;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
+import java.util.regex.Pattern;
 
 /**
  * Why the manifests lack an object.
@@ -10,11 +12,9 @@ import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
 public record Omission(Fate fate, String reason) {
   public static final Omission ON_REQUEST = new Omission(Fate.LEFT_OUT, "you left it out");
 
-  /** Kubernetes generates most such keys, so the file has no comment for them. */
-  public static final Omission EXCLUDED =
-      new Omission(
-          Fate.GENERATED,
-          "the history doesn't keep compacted keys with this prefix (--history-exclude)");
+  /** Resources that Kubernetes writes all the time. */
+  private static final Pattern ROUTINE =
+      Pattern.compile(".*/(events|leases|masterleases|peerserverleases)/.*");
 
   static final Omission RECREATED = new Omission(Fate.GENERATED, "Kubernetes creates it again");
   static final Omission RECORD =
@@ -30,6 +30,13 @@ public record Omission(Fate fate, String reason) {
   static final Omission WITHOUT_DISK = new Omission(Fate.LEFT_OUT, "its disk was deleted with it");
   static final Omission UNDECODED = unreadable("Rowan can't decode it");
   static final Omission CBOR = unreadable("it is in CBOR, which Rowan can't decode");
+
+  /** The history lacks the keys with a prefix. Nobody knows how many there were. */
+  public static Omission excluded(ByteString prefix) {
+    return new Omission(
+        ROUTINE.matcher(prefix.toStringUtf8()).matches() ? Fate.GENERATED : Fate.LEFT_OUT,
+        "the history doesn't keep compacted keys with this prefix (--history-exclude)");
+  }
 
   /** The object was gone at this revision, the last one before its namespace's deletion began. */
   public static Omission deletedEarlier(long revision) {

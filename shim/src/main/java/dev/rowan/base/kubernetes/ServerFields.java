@@ -28,10 +28,6 @@ final class ServerFields {
           "autoscaling.alpha.kubernetes.io/current-metrics",
           "batch.kubernetes.io/cronjob-scheduled-timestamp",
           "batch.kubernetes.io/job-tracking",
-          "deployment.kubernetes.io/desired-replicas",
-          "deployment.kubernetes.io/max-replicas",
-          "deployment.kubernetes.io/revision",
-          "deployment.kubernetes.io/revision-history",
           "deprecated.daemonset.template.generation",
           "kubernetes.io/service-account.uid",
           // With these annotations, a claim counts as lost, because the volume is no longer bound
@@ -48,6 +44,14 @@ final class ServerFields {
   private static final Set<String> JOB_NAMES = Set.of("job-name", "batch.kubernetes.io/job-name");
 
   private static final String ROLLOUT = "deployment.kubernetes.io/revision";
+
+  /** A Deployment orders and scales the ReplicaSets that it adopts by these annotations. */
+  private static final Set<String> OF_ROLLOUTS =
+      Set.of(
+          "deployment.kubernetes.io/desired-replicas",
+          "deployment.kubernetes.io/max-replicas",
+          ROLLOUT,
+          "deployment.kubernetes.io/revision-history");
 
   /**
    * Kubernetes' own finalizers, which it adds again. Other finalizers stay: a user may have set
@@ -90,8 +94,12 @@ final class ServerFields {
       changes.accept(
           "It lacks its last-applied annotation. Apply its unchanged file once, or the next kubectl apply keeps the fields that you remove.");
     }
-    if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
-      changes.accept("Its rollout history starts again.");
+    if (!object.controller().kind().equals("Deployment")
+        && !Json.text(spec, "paused").equals("true")) {
+      if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
+        changes.accept("Its rollout history starts again.");
+      }
+      removeAll(metadata, "annotations", OF_ROLLOUTS);
     }
     removeAll(metadata, "annotations", LAST_APPLIED);
     removeAll(metadata, "annotations", ANNOTATIONS);
@@ -176,7 +184,7 @@ final class ServerFields {
     if (!managers.mayBeChosen("healthCheckNodePort")
         && service.remove("healthCheckNodePort") != null) {
       changes.accept(
-          "It gets a new port for health checks, because nobody had chosen the old one.");
+          "It gets a new port for health checks, because Kubernetes had assigned the old one.");
     }
     boolean fixed =
         managers.mayBeChosen("clusterIP")
@@ -185,7 +193,7 @@ final class ServerFields {
             || Json.text(service, "clusterIP").equals("None");
     if (!fixed && service.remove("clusterIP") != null) {
       service.remove("clusterIPs");
-      changes.accept("It gets a new cluster IP, because nobody had chosen the old one.");
+      changes.accept("It gets a new cluster IP, because Kubernetes had assigned the old one.");
     }
   }
 

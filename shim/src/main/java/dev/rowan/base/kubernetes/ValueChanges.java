@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,14 @@ public final class ValueChanges {
   private final List<Difference> changes = new ArrayList<>();
   private int count;
 
-  private ValueChanges() {}
+  private List<String> firstPath = List.of();
+
+  /** Whether a named item that only one side has is one difference, without its fields. */
+  private final boolean brief;
+
+  private ValueChanges(boolean brief) {
+    this.brief = brief;
+  }
 
   /** Describes each difference in one text. The texts are not escaped. */
   public static List<String> between(String before, String after) {
@@ -49,7 +55,8 @@ public final class ValueChanges {
     }
     ValueChanges found;
     try {
-      found = of(fields(before), fields(after));
+      found = new ValueChanges(false);
+      found.compare(fields(before), fields(after));
     } catch (LimitException e) {
       return List.of("compared as text, because " + e.getMessage(), firstDifference(before, after));
     }
@@ -66,8 +73,8 @@ public final class ValueChanges {
     return texts;
   }
 
-  static ValueChanges of(JsonElement before, JsonElement after) {
-    ValueChanges found = new ValueChanges();
+  static ValueChanges brief(JsonElement before, JsonElement after) {
+    ValueChanges found = new ValueChanges(true);
     found.compare(before, after);
     return found;
   }
@@ -75,6 +82,11 @@ public final class ValueChanges {
   /** The first differences. */
   List<Difference> first() {
     return changes;
+  }
+
+  /** The steps to the first difference, such as ".spec" and "[web]". */
+  List<String> firstPath() {
+    return firstPath;
   }
 
   /** The number of all differences. */
@@ -98,12 +110,22 @@ public final class ValueChanges {
         .formatted(at, shown(before.substring(at)), shown(after.substring(at)));
   }
 
+  /** Receives what only one tree has, or the values that both have at a path. */
+  private interface Visitor {
+    /**
+     * @param value null for a whole item
+     */
+    void visit(@Nullable String value, @Nullable String other);
+  }
+
   private void compare(JsonElement old, JsonElement now) {
     visit(
         now,
         old,
         (value, was) -> {
-          if (!value.equals(was)) {
+          if (value == null) {
+            add(() -> "added");
+          } else if (!value.equals(was)) {
             add(() -> (was == null ? "added, " : shown(was) + " → ") + shown(value));
           }
         });
@@ -112,16 +134,15 @@ public final class ValueChanges {
         now,
         (value, is) -> {
           if (is == null) {
-            add(() -> "removed, was " + shown(value));
+            add(() -> value == null ? "removed" : "removed, was " + shown(value));
           }
         });
   }
 
   /** Visits each value of a tree, together with the other tree's value at the same path. */
-  private void visit(
-      JsonElement node, @Nullable JsonElement other, BiConsumer<String, @Nullable String> visitor) {
+  private void visit(JsonElement node, @Nullable JsonElement other, Visitor visitor) {
     if (isValue(node)) {
-      visitor.accept(text(node), other != null && isValue(other) ? text(other) : null);
+      visitor.visit(text(node), other != null && isValue(other) ? text(other) : null);
       return;
     }
     if (node instanceof JsonArray items && isUnnamed(items) && isUnnamed(other)) {
@@ -131,7 +152,12 @@ public final class ValueChanges {
     Map<String, JsonElement> others = other == null ? Map.of() : children(other);
     for (Map.Entry<String, JsonElement> child : children(node).entrySet()) {
       path.add(child.getKey());
-      visit(child.getValue(), others.get(child.getKey()), visitor);
+      JsonElement counterpart = others.get(child.getKey());
+      if (brief && counterpart == null && node.isJsonArray() && name(child.getValue()) != null) {
+        visitor.visit(null, null);
+      } else {
+        visit(child.getValue(), counterpart, visitor);
+      }
       path.removeLast();
     }
   }
@@ -140,8 +166,7 @@ public final class ValueChanges {
    * Visits items by index. A list may have a million numbers, and a map of their steps would not
    * fit into memory.
    */
-  private void visitByPlace(
-      JsonArray items, JsonArray others, BiConsumer<String, @Nullable String> visitor) {
+  private void visitByPlace(JsonArray items, JsonArray others, Visitor visitor) {
     for (int index = 0; index < items.size(); index++) {
       path.add("[" + index + "]");
       visit(items.get(index), index < others.size() ? others.get(index) : null, visitor);
@@ -155,6 +180,9 @@ public final class ValueChanges {
   }
 
   private void add(Supplier<String> change) {
+    if (count == 0) {
+      firstPath = List.copyOf(path);
+    }
     if (++count <= SHOWN_MAX) {
       String whole = String.join("", path);
       String field =

@@ -1,9 +1,9 @@
 package dev.rowan.base.kubernetes;
 
 import com.google.gson.JsonObject;
+import dev.rowan.proto.rowanpb.ManifestEntry;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /** The PersistentVolumes to which claims can be bound again. Not thread-safe. */
 final class Volumes {
@@ -36,22 +36,31 @@ final class Volumes {
   /**
    * Removes a claim's reference to a volume that is gone, unless a client has chosen that volume.
    */
-  void bind(JsonObject tree, Consumer<String> changes) {
+  void bind(JsonObject tree, ManifestEntry.Builder entry) {
     JsonObject claim = Json.object(tree, "spec");
     String name = Json.text(claim, "volumeName");
     if (name.isEmpty() || restored.contains(name)) {
       return;
     }
     if (retained.contains(name)) {
-      changes.accept(
-          "It keeps its volume and the data. If the volume is Released, the claim waits until you run: kubectl patch pv "
-              + Metadata.cut(name)
-              + " --type json -p '[{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}]'");
+      entry
+          .addChanges(
+              "It keeps its volume and the data. If the volume is Released, the claim waits until you patch it.")
+          .addCommands(
+              Shell.line(
+                  "kubectl",
+                  "patch",
+                  "pv",
+                  Metadata.cut(name),
+                  "--type",
+                  "json",
+                  "-p",
+                  "[{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}]"));
     } else if (!Json.object(tree, "metadata", "annotations").has(CHOSEN_BY_BINDER)) {
-      changes.accept("It waits for the volume that it names, which no longer exists.");
+      entry.addChanges("It waits for the volume that it names, which no longer exists.");
     } else {
       claim.remove("volumeName");
-      changes.accept("Its volume is gone. It gets a new, empty one.");
+      entry.addChanges("Its volume is gone. It gets a new, empty one.");
     }
   }
 }

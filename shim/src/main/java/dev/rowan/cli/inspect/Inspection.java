@@ -15,9 +15,14 @@ public record Inspection(
 
   /** Where the store is. */
   public sealed interface Store {
-    /** The servers of one store. One of them must be reachable. */
-    record Served(List<LiveSource> servers) implements Store {
+    /**
+     * The servers of one store. One of them must be reachable.
+     *
+     * @param flags name them in a later command
+     */
+    record Served(List<LiveSource> servers, List<String> flags) implements Store {
       public Served {
+        flags = List.copyOf(flags);
         servers = List.copyOf(servers);
       }
     }

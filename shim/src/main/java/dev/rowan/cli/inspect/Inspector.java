@@ -1,6 +1,7 @@
 package dev.rowan.cli.inspect;
 
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.kubernetes.Termination;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
@@ -26,7 +27,14 @@ public final class Inspector {
       Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws CommandException {
     try (HistorySource source = HistorySource.open(asked.store())) {
+      DeletedNamespace deleted = deletedNamespace(source, asked);
+      if (deleted != null
+          && !deleted.ended()
+          && asked.question() instanceof Inspection.Question.Deleted) {
+        noteBlockers(source, asked, notes);
+      }
       KeySearch search = new KeySearch(source, asked.names());
+      NextCommands next = new NextCommands(asked);
       Inspection[] known = {asked};
       boolean found =
           search.find(
@@ -36,10 +44,15 @@ public final class Inspector {
                     new HistoryPages(source, known[0], keys).clampedToHistory(notes);
                 known[0] = pages.asked();
                 return asked.output().isForKubectl()
-                    ? printManifests(pages, out, notes)
+                    ? printManifests(pages, next, out, notes)
                     : printRows(pages, out, redirected);
               });
-      noteDeletedNamespace(source, asked, notes);
+      if (deleted != null) {
+        noteBeginning(deleted, asked, notes);
+      }
+      if (asked.output() == Inspection.Output.MANIFEST) {
+        next.print(deleted, notes);
+      }
       if (!found) {
         String names = search.searched();
         throw search.nothing(nothing(asked, names), "nothing is known of " + names);
@@ -49,40 +62,75 @@ public final class Inspector {
 
   /** Prints manifests, and then their summary. Returns false if there are none. */
   private static boolean printManifests(
-      HistoryPages pages, Consumer<String> out, Consumer<String> notes) throws CommandException {
+      HistoryPages pages, NextCommands next, Consumer<String> out, Consumer<String> notes)
+      throws CommandException {
     ManifestReport report = new ManifestReport();
     pages.manifests(part -> {
       out.accept(part.getYaml());
       report.add(part);
+      part.getEntriesList().forEach(next::add);
     });
     report.print(notes);
     return report.hasText();
   }
 
+  private static @Nullable DeletedNamespace deletedNamespace(HistorySource source, Inspection asked)
+      throws CommandException {
+    return switch (asked.question()) {
+      case Inspection.Question.State(Moment at) -> DeletedNamespace.find(source, asked.names(), at);
+      case Inspection.Question.Deleted(Moment _, Moment until) ->
+          asked.output() == Inspection.Output.OWNERSHIP
+              ? null
+              : DeletedNamespace.find(source, asked.names(), until);
+      case Inspection.Question.History _ -> null;
+    };
+  }
+
   /** Names the moment just before a namespace's deletion. Its last moments lack most objects. */
-  private static void noteDeletedNamespace(
-      HistorySource source, Inspection asked, Consumer<String> notes) throws CommandException {
+  private static void noteBeginning(
+      DeletedNamespace deleted, Inspection asked, Consumer<String> notes) {
     String name = "namespace " + VisibleText.of(asked.names().namespace());
-    switch (asked.question()) {
-      case Inspection.Question.State(Moment at) -> {
-        DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), at);
-        if (deleted != null && deleted.current()) {
-          notes.accept(
-              "the deletion of %s had begun by then. --at %d shows it just before"
-                  .formatted(name, deleted.before()));
-        }
-      }
-      case Inspection.Question.Deleted(Moment _, Moment until) -> {
-        DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), until);
-        if (deleted != null && asked.output() != Inspection.Output.OWNERSHIP) {
-          notes.accept(
-              "the deletion of %s began after revision %d".formatted(name, deleted.before())
-                  + (deleted.ended()
-                      ? ""
-                      : ". Until it ends, Kubernetes refuses new objects there"));
-        }
-      }
-      case Inspection.Question.History _ -> {}
+    if (asked.question() instanceof Inspection.Question.Deleted) {
+      notes.accept("the deletion of %s began after revision %d".formatted(name, deleted.before()));
+    } else if (deleted.current()) {
+      notes.accept(
+          "the deletion of %s had begun by then. --at %d shows it just before"
+              .formatted(name, deleted.before()));
+    }
+  }
+
+  /** Says what keeps a namespace in Terminating, if it still is. */
+  private static void noteBlockers(HistorySource source, Inspection asked, Consumer<String> notes)
+      throws CommandException {
+    Moment now = Moment.getDefaultInstance();
+    DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), now);
+    if (deleted == null || deleted.ended()) {
+      return;
+    }
+    notes.accept(
+        "namespace %s is still terminating. Until it ends, Kubernetes refuses new objects there, and the manifests lack the objects that are left"
+            .formatted(VisibleText.of(asked.names().namespace())));
+    Termination termination = new Termination();
+    var left =
+        new Inspection(
+            asked.store(),
+            new Inspection.Question.State(now),
+            asked.names(),
+            Inspection.Output.YAML,
+            false);
+    try {
+      new HistoryPages(source, left, KeyNames.Keys.of(asked.names().etcdPrefix(), true))
+          .forEach(ValueForm.TEXT, row -> termination.add(row.getText()));
+    } catch (CommandException e) {
+      notes.accept("Rowan cannot see what blocks it: " + e.getMessage());
+    }
+    if (!termination.reasons().isEmpty()) {
+      notes.accept("this blocks it:" + VisibleText.list(termination.reasons()));
+    }
+    if (!termination.commands().isEmpty()) {
+      notes.accept(
+          "if their controllers are gone, these commands skip the clean-up. Then wait for the namespace's end, and begin again:"
+              + VisibleText.list(termination.commands()));
     }
   }
 

@@ -14,26 +14,29 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Sums up a file of manifests: each object that is left out or changed, and why. What needs
- * attention comes last, where a terminal still shows it. Not thread-safe.
+ * Sums up a file of manifests: first the losses, then the objects that come back changed, each with
+ * the reason. Not thread-safe.
  */
 final class ManifestReport {
   private static final String COMMENT = "# ";
   private static final int LINE_CHARS = 100;
 
-  /** From routine to loss. */
-  private static final List<Fate> ORDER =
-      List.of(Fate.GENERATED, Fate.UPDATED, Fate.INCLUDED, Fate.LEFT_OUT, Fate.UNREADABLE);
+  private static final List<Fate> LISTED =
+      List.of(Fate.UNREADABLE, Fate.LEFT_OUT, Fate.INCLUDED, Fate.UPDATED);
 
   /** The titles of objects, by their fate and its text. */
   private final Map<Fate, Map<String, List<String>>> groups = new EnumMap<>(Fate.class);
 
   private final Map<Fate, Integer> counts = new EnumMap<>(Fate.class);
+  private final Map<String, Integer> generatedKinds = new TreeMap<>();
 
   /** An older server sends no entries. Its comments say what it left out. */
   private final Set<String> comments = new LinkedHashSet<>();
 
   private boolean hasText;
+
+  /** Whether an entry stands for an unknown number of lost objects. */
+  private boolean hasLostPrefix;
 
   void add(HistoryManifestsResponse part) {
     hasText |= !part.getYaml().isEmpty();
@@ -47,8 +50,15 @@ final class ManifestReport {
   }
 
   private void add(ManifestEntry entry) {
-    Fate fate = ORDER.contains(entry.getFate()) ? entry.getFate() : Fate.LEFT_OUT;
+    Fate fate = entry.getFate() == Fate.UNRECOGNIZED ? Fate.LEFT_OUT : entry.getFate();
     counts.merge(fate, 1, Integer::sum);
+    if (fate == Fate.GENERATED) {
+      if (!entry.getName().isEmpty()) {
+        generatedKinds.merge(entry.getKind(), 1, Integer::sum);
+      }
+      return;
+    }
+    hasLostPrefix |= entry.getName().isEmpty() && entry.getKey().toStringUtf8().endsWith("/");
     Map<String, List<String>> byText = groups.computeIfAbsent(fate, _ -> new TreeMap<>());
     List<String> texts =
         entry.getReason().isEmpty()
@@ -69,13 +79,15 @@ final class ManifestReport {
       comments.forEach(comment -> notes.accept(VisibleText.of(comment)));
       return;
     }
-    for (Fate fate : ORDER) {
+    for (Fate fate : LISTED) {
       groups
           .getOrDefault(fate, Map.of())
           .forEach((text, titles) -> notes.accept(VisibleText.of(text) + lines(titles)));
     }
-    if (counts.containsKey(Fate.UNREADABLE)) {
-      notes.accept("to put such a key back as it was stored, run: rowan undelete KEY --write");
+    if (!generatedKinds.isEmpty()) {
+      List<String> kinds = new ArrayList<>();
+      generatedKinds.forEach((kind, count) -> kinds.add(count + " " + VisibleText.of(kind)));
+      notes.accept("Kubernetes generates these by itself: " + String.join(", ", kinds));
     }
     if (hasText) {
       notes.accept(total());
@@ -89,7 +101,8 @@ final class ManifestReport {
         + (count(Fate.INCLUDED) + updated)
         + (updated == 0 ? "" : " (" + updated + " are back already)")
         + ". Left out, apart from those that Kubernetes generates: "
-        + lost;
+        + lost
+        + (hasLostPrefix ? ", where a whole prefix counts as one" : "");
   }
 
   private int count(Fate fate) {

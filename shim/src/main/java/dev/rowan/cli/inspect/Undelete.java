@@ -13,6 +13,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
@@ -43,7 +44,7 @@ public final class Undelete {
   private int unchanged;
   private int skipped;
   private boolean hasObjects;
-  private boolean hasEncrypted;
+  private final EncryptedObjects encrypted = new EncryptedObjects();
 
   /**
    * What to put back.
@@ -139,7 +140,7 @@ public final class Undelete {
             : new Inspection.Question.State(at);
     Inspection rows =
         new Inspection(
-            new Inspection.Store.Served(asked.servers),
+            new Inspection.Store.Served(asked.servers, List.of()),
             question,
             asked.names,
             Inspection.Output.TEXT,
@@ -171,9 +172,7 @@ public final class Undelete {
 
   private void putBack(HistoryRow row) throws CommandException {
     KeyValue old = row.getKv();
-    RangeRequest read = RangeRequest.newBuilder().setKey(old.getKey()).build();
-    RangeResponse found = source.call(channel -> kv(channel).range(read));
-    KeyValue now = found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
+    KeyValue now = read(old.getKey());
     boolean exists = now.getModRevision() != 0;
     boolean leaseEnded = old.getLease() != 0 && !isAlive(old.getLease());
     if (old.getVersion() == 0) {
@@ -190,9 +189,16 @@ public final class Undelete {
       changed++;
       KubernetesObject object = KubernetesObject.of(old.getValue());
       hasObjects |= object != null && object.encryption() == null;
-      hasEncrypted |= object != null && object.encryption() != null;
+
       print(exists ? "overwrite" : "create", row, ", " + old.getValue().size() + " bytes");
     }
+  }
+
+  /** A missing key has the revision 0. */
+  private KeyValue read(ByteString key) throws CommandException {
+    RangeRequest read = RangeRequest.newBuilder().setKey(key).build();
+    RangeResponse found = source.call(channel -> kv(channel).range(read));
+    return found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
   }
 
   private boolean writes() {
@@ -224,7 +230,12 @@ public final class Undelete {
             .addSuccess(RequestOp.newBuilder().setRequestPut(put))
             .build();
     try {
-      return source.server().call(channel -> kv(channel).txn(txn)).getSucceeded();
+      TxnResponse done = source.server().call(channel -> kv(channel).txn(txn));
+      KubernetesObject object = KubernetesObject.of(old.getValue());
+      if (done.getSucceeded() && object != null && object.encryption() != null) {
+        encrypted.add(old.getKey(), done.getHeader().getRevision());
+      }
+      return done.getSucceeded();
     } catch (StatusRuntimeException e) {
       String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
       // Without its cause: after a denial, the search would go on with other keys.
@@ -250,10 +261,7 @@ public final class Undelete {
       notes.accept(
           "kube-apiserver doesn't check objects that are written past it. Prefer rowan deleted --output manifest");
     }
-    if (hasEncrypted) {
-      notes.accept(
-          "Kubernetes deletes an encrypted object again if its owner has a new uid. To keep both, put the owner back with this command first");
-    }
+    int deleted = encrypted.check(key -> read(key).getModRevision() != 0, notes);
     String counts =
         "%d, skipped: %d, already as they were: %d".formatted(changed, skipped, unchanged);
     if (!writes()) {
@@ -261,10 +269,11 @@ public final class Undelete {
           "keys to write: "
               + counts
               + (changed == 0 ? "" : ". Nothing is written without --write"));
-    } else if (skipped == 0) {
+    } else if (skipped + deleted == 0) {
       notes.accept("keys written: " + counts);
     } else {
-      throw new CommandException("keys written: " + counts);
+      throw new CommandException(
+          "keys written: " + counts + (deleted == 0 ? "" : ", deleted again: " + deleted));
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.rowan.cli.inspect;
 
 import dev.rowan.base.kubernetes.ControlCharacters;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -42,5 +43,10 @@ final class VisibleText {
       case '\t' -> "\\t";
       default -> "\\u{" + Integer.toHexString(character) + "}";
     };
+  }
+
+  /** Texts that follow a note, each on an indented line. */
+  static String list(List<String> texts) {
+    return texts.stream().map(text -> "\n    " + of(text)).collect(Collectors.joining());
   }
 }

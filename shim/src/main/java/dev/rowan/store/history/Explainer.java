@@ -2,6 +2,7 @@ package dev.rowan.store.history;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.ChangeSummary;
+import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.proto.rowanpb.Explanation;
@@ -49,7 +50,7 @@ final class Explainer {
 
   private Explanation explain(HistoryPage.Found change)
       throws LogException, HistoryRows.GoneException {
-    Explanation.Builder explanation = change.deleted() ? Explanation.newBuilder() : ofPut(change);
+    Explanation.Builder explanation = change.deleted() ? ofDeletion(change) : ofPut(change);
     if (change.deleted() || NamespaceDeletions.isNamespace(change.key())) {
       NamespaceDeletions.Deletion deletion = namespaces.last(change.key(), change.revision(), view);
       if (deletion != null && change.revision() <= deletion.end()) {
@@ -58,6 +59,16 @@ final class Explainer {
     }
     KeyEntry now = view.get(change.key().toByteArray());
     return explanation.setExistsNow(now != null && !now.deleted()).build();
+  }
+
+  private Explanation.Builder ofDeletion(HistoryPage.Found deletion)
+      throws LogException, HistoryRows.GoneException {
+    BareRow content = deletion.content();
+    LogRow row =
+        content == null ? null : store.rows().wholeOrGone(new long[] {content.id()}).getFirst();
+    return row == null
+        ? Explanation.newBuilder()
+        : store.decoding().get(() -> ChangeSummary.ofDeletion(row.key(), row.value()));
   }
 
   private Explanation.Builder ofPut(HistoryPage.Found put)

@@ -146,8 +146,8 @@ public final class HistoryManifests {
   private void nameLostKeys(long since) throws LogException {
     for (ByteString prefix :
         request.getOwnership() ? List.<ByteString>of() : store.lostPrefixes(since)) {
-      if (wanted.range().contains(prefix.toByteArray())) {
-        manifests.leaveOut(prefix, Omission.EXCLUDED);
+      if (wanted.range().contains(prefix.toByteArray()) || request.getKey().startsWith(prefix)) {
+        manifests.leaveOut(prefix, Omission.excluded(prefix));
       }
     }
   }

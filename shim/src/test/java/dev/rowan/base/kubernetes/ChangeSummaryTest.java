@@ -17,7 +17,8 @@ class ChangeSummaryTest {
       """
       {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"containers": [{"name": "web", "image": "%s"}]},
        "metadata": {"name": "web", "generation": %d, "managedFields": [
-        {"manager": "helm", "time": "2026-12-18T03:10:0%dZ", "fieldsV1": {"f:spec": {"f:image": {}}}},
+        {"manager": "helm", "time": "2026-12-18T03:10:0%dZ", "fieldsV1": {"f:spec": {"f:containers": {
+          "k:{\\"name\\":\\"web\\"}": {"f:image": {}}}}}},
         {"manager": "controller", "time": "2026-12-18T03:10:0%dZ", "subresource": "status",
          "fieldsV1": {"f:status": {"f:ready": {}}}}]}, "status": {"ready": %d}}
       """;
@@ -55,6 +56,28 @@ class ChangeSummaryTest {
 
     assertThat(change.getStatusOnly()).isTrue();
     assertThat(change.getManager()).isEqualTo("controller");
+  }
+
+  /** kubectl scale leaves no entry if nobody had set the replicas. */
+  @Test
+  void theHolderOfAnotherFieldWithTheSameNameIsNotBlamed() {
+    String scaled =
+        WEB.formatted("1", 1, 1, 5, 0).replace("\"spec\": {", "\"spec\": {\"ready\": %d, ");
+
+    assertThat(between(KEY, scaled.formatted(1), scaled.formatted(0)).getManager()).isEmpty();
+  }
+
+  @Test
+  void aNewItemIsOneDifference() {
+    String before = WEB.formatted("1", 1, 1, 1, 0);
+    String after =
+        before.replace(
+            "\"image\": ", "\"env\": [{\"name\": \"LOG\", \"value\": \"debug\"}], \"image\": ");
+
+    assertThat(between(KEY, before, after).getDifferencesList())
+        .extracting(each -> each.getPath() + ": " + each.getText())
+        .containsExactly("spec.containers[web].env[LOG]: added");
+    assertThat(between(KEY, after, before).getDifferences(0).getText()).isEqualTo("removed");
   }
 
   @Test

@@ -12,6 +12,40 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ManifestsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "Deployment, ReplicaSet, '{paused: true}', '{}', 3",
+    "Deployment, ReplicaSet, '{}', '{}', 1",
+    "StatefulSet, Pod, '{updateStrategy: {rollingUpdate: {partition: 1}}}', '{currentRevision: old, updateRevision: new}', 2",
+    "StatefulSet, Pod, '{updateStrategy: {rollingUpdate: {partition: 1}}}', '{currentRevision: new, updateRevision: new}', 1",
+    "StatefulSet, Pod, '{updateStrategy: {type: OnDelete}}', '{currentRevision: old, updateRevision: new}', 2",
+    "StatefulSet, Pod, '{}', '{currentRevision: old, updateRevision: new}', 1",
+    "DaemonSet, Pod, '{updateStrategy: {type: OnDelete}}', '{currentNumberScheduled: 2}', 3",
+  })
+  void aHeldRolloutComesBackWithWhatHoldsIt(
+      String kind, String dependentKind, String spec, String status, int documents) {
+    String dependent =
+        """
+        ---
+        apiVersion: %s
+        kind: %s
+        metadata:
+          name: web-%4$s
+          labels: {controller-revision-hash: %4$s}
+          ownerReferences: [{apiVersion: apps/v1, kind: %3$s, name: web, uid: u, controller: true}]
+        """;
+    String version = dependentKind.equals("Pod") ? "v1" : "apps/v1";
+
+    List<String> manifests =
+        Stored.manifests(
+            "{apiVersion: apps/v1, kind: %s, metadata: {name: web, uid: u}, spec: %s, status: %s}%n"
+                    .formatted(kind, spec, status)
+                + dependent.formatted(version, dependentKind, kind, "old")
+                + dependent.formatted(version, dependentKind, kind, "new"));
+
+    assertThat(manifests).hasSize(documents).noneMatch(each -> each.contains("ownerReferences"));
+  }
+
   private static final String SHOP =
       """
       {apiVersion: example.com/v1, kind: Shop, metadata: {name: a, uid: shop}}

@@ -8,18 +8,30 @@ import {count, size, time, zone} from './format.js';
 const ZOOM = 8;
 
 /**
- * The chart. It is empty if the store has no times.
+  * The chart. It is empty if the store has no times. The server counts the writes of all keys, so
+ * the chart's `mark` colours the bars that have rows of the view. It takes their times and their kind.
  *
  * @param at the chosen moment, as URLs have it
  * @param go takes the moment of a bar
  */
 export async function activity(at, go, signal) {
   const chart = h('figure', {class: 'activity'});
+  let marks = {times: []};
+  const colour = () => chart.querySelectorAll('.bars button').forEach(bar => {
+    const [from, to] = [Number(bar.dataset.from), Number(bar.dataset.to)];
+    bar.className = marks.times.some(each => each > from && each <= to) ? marks.kind : '';
+    chart.querySelector('.legend').textContent = marks.kind ? 'all writes; those below are coloured' : 'all writes';
+  });
+  chart.mark = (times, kind) => {
+    marks = {times: times.map(Number), kind};
+    colour();
+  };
   const load = async (request, pressed) => {
     const answer = await call('history/activity', request, signal).catch(() => ({}));
     if (answer.moments) {
       chart.replaceChildren(...drawing(answer, at, go, load));
       chart.querySelector(`[data-zoom=${pressed}]`)?.focus();
+      colour();
     }
   };
   await load({});
@@ -41,6 +53,7 @@ function drawing({moments, oldest, bytes = 0}, at, go, load) {
     fill.style.height = `${100 * Math.sqrt(step.writes / most)}%`;
     return h('button', {
       type: 'button', title: label, 'aria-label': label, 'aria-current': step === chosen ? 'true' : null,
+      'data-from': step === first ? 0 : step.from, 'data-to': step.to,
       tabindex: step === (chosen || last) ? 0 : -1, click: () => go(new Date(step.to).toISOString()),
     }, fill);
   });
@@ -51,7 +64,7 @@ function drawing({moments, oldest, bytes = 0}, at, go, load) {
   }}, label);
   return [
     h('div', {class: 'bars', role: 'group', 'aria-label': 'Writes over time. Each bar chooses a moment.', keydown: move}, bars),
-    h('div', {class: 'axis quiet'}, timeText(first.from, 'short'), h('span', {}, 'writes, with leases and events'), timeText(last.to, 'short')),
+    h('div', {class: 'axis quiet'}, timeText(first.from, 'short'), h('span', {class: 'legend'}), timeText(last.to, 'short')),
     h('figcaption', {},
       h('span', {class: 'quiet'}, 'The history begins ', timeText(oldest.time_ms, 'exact'), ` ${zone()}`,
         Number(bytes) > 0 && `, and holds ${size(bytes)} beyond the store`, '.'),

@@ -17,6 +17,7 @@ export async function changes(place, signal) {
   const {below = '', at, page = ''} = place.values;
   const [{answer, request, ask, remark}, writes] = await Promise.all([firstPage(place, {limit: PAGE}, signal), chart(place, signal)]);
   const rows = answer.rows ?? [];
+  writes.mark(rows.map(row => row.time_ms), 'listed');
   const nothing = `Nothing ${page ? 'else ' : ''}was changed in this time.`;
   return {
     title: `Changes ${show(below)}`,

@@ -39,9 +39,9 @@ export function keyText(bytes, shared = '') {
   const cut = rest.lastIndexOf('/', rest.length - 2) + 1;
   const folders = show(rest.slice(0, cut));
   return h('span', {class: 'key'},
-    // Lines break after slashes.
-    folders.split(/(?<=\/)/).flatMap(part => [h('span', {class: 'folder'}, part), h('wbr')]),
-    show(rest.slice(cut)) || '(empty)');
+    // Lines break after slashes and dots.
+    folders.split(/(?<=[/.])/).flatMap(part => [h('span', {class: 'folder'}, part), h('wbr')]),
+    (show(rest.slice(cut)) || '(empty)').split(/(?<=\.)/).map(part => [part, h('wbr')]));
 }
 
 /** A time that is read at a glance, with the exact one next to it or on demand. */

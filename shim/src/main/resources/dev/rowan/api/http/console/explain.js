@@ -55,11 +55,20 @@ export function whatChanged(row) {
   const others = differences.length - shown.length + Number(more);
   const parts = [
     ...shown.map(({path = '', field, text = ''}) => h('span', {title: visible(path)},
-      field && [h('span', {class: 'name'}, visible(isStatus(row) ? `status ${field}` : field)), ': '], visible(text))),
+      field && [h('span', {class: 'name'}, visible((isStatus(row) ? 'status ' : '') + shortPath(path, field))), ': '], visible(text))),
     others > 0 && `${others} more`,
     manager && h('span', {class: 'quiet'}, 'by ', visible(manager)),
   ].filter(Boolean);
   return h('span', {class: isStatus(row) ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
+}
+
+/** The end of a path that tells fields apart: "replicas", "limits memory", "env LOG" or "env LOG value". */
+function shortPath(path, field) {
+  const start = path.lastIndexOf(field, path.endsWith(']') ? path.lastIndexOf('[') : path.length);
+  const parent = /([^.[]*(?:\[[^\]]*\])?)\.$/.exec(path.slice(0, Math.max(0, start)))?.[1] ?? '';
+  const own = start < 0 ? field : path.slice(start);
+  const isPlain = own.endsWith(']') || ['', 'spec', 'metadata', 'status'].includes(parent);
+  return (isPlain ? own : `${parent} ${own}`).replace(/\[([^\]]*)\]/g, ' $1');
 }
 
 function visible(text) {

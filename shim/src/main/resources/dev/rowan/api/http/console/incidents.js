@@ -28,13 +28,14 @@ export async function incidents(place, signal) {
   const {below = '', at, page = ''} = place.values;
   const fields = {deletions_only: true, explain: true};
   const [{answer, remark}, writes] = await Promise.all([firstPage(place, {...fields, limit: FIRST_ROWS}, signal), chart(place, signal)]);
-  const found = {all: [], open: new Map(), deletions: 0};
+  const found = nothingFound(place);
   const list = h('div', {});
   const readOn = async () => {
     for (let last = answer; ;) {
       (last.rows ?? []).forEach(row => add(found, row, below));
       const next = nextPage(last);
-      const goesOn = next && found.all.length < INCIDENTS_MAX && found.deletions < DELETIONS_MAX;
+      const goesOn = next && found.all.length < INCIDENTS_MAX && found.read < DELETIONS_MAX;
+      writes.mark(found.all.map(each => each.millis), 'deleted');
       list.replaceChildren(...flat([
         h('p', {class: 'quiet', id: 'summary'}, summary(found, page, next, goesOn)),
         found.all.length > 0 && table(place, found.all),
@@ -56,8 +57,27 @@ export async function incidents(place, signal) {
   return {
     title: `Deleted ${show(below)}`,
     shown: at && moment(at),
-    content: [heading(place, 'Deleted'), writes, scopeForm(place, sinceField(place), noiseField(place)), remark, list],
+    content: [heading(place, 'Deleted'), writes, scopeForm(place, sinceField(place), noiseField(place, 'What Kubernetes generates')), remark, list],
   };
+}
+
+function nothingFound(place) {
+  return {all: [], open: new Map(), generated: new Map(), deletions: 0, read: 0, hidesGenerated: !place.values.noise};
+}
+
+/** The newest incidents for another view; nothing if there are none, or the user may not see them. */
+export async function recentIncidents(place, most, signal) {
+  const everywhere = {view: 'deleted', values: {at: place.values.at}};
+  const found = nothingFound(everywhere);
+  const page = await firstPage(everywhere, {deletions_only: true, explain: true, limit: FIRST_ROWS}, signal).catch(() => null);
+  (page?.answer.rows ?? []).forEach(row => add(found, row, ''));
+  const newest = found.all.slice(0, most);
+  return newest.length === 0 ? [] : [
+    h('h2', {}, 'Recently deleted'),
+    h('ul', {class: 'recent'}, newest.map(each => h('li', {},
+      h('a', {href: link(everywhere, 'deleted')}, titleOf(each, !page.answer.more)), ' ',
+      h('span', {class: 'quiet'}, Number(each.millis) > 0 && timeText(each.millis, 'ago'))))),
+  ];
 }
 
 function summary({all, deletions}, page, next, goesOn) {
@@ -78,12 +98,19 @@ function add(found, row, below) {
   const namespace = before ? key.split('/').at(/\/namespaces\/[^/]+$/.test(key) ? -1 : -2) : object?.namespace;
   const folder = namespace ? '' : object?.folder ?? /^\/?[^/]*\/?/.exec(key)[0];
   const id = JSON.stringify([before, namespace, folder]);
+  const isNear = later => millis ? later.millis - millis <= PAUSE_MS : later.first - revision <= PAUSE_REVISIONS;
+  const generated = (found.generated.get(id) ?? []).filter(isNear);
+  found.read++;
+  if (found.hidesGenerated && row.explanation?.generated) {
+    // Such deletions may follow from an incident, whose manifests may need them.
+    found.generated.set(id, generated.at(-1)?.millis === millis && millis ? generated : [...generated, {first: revision, millis}]);
+    return;
+  }
   let incident = found.open.get(id);
-  const isLater = incident && (millis ? incident.millis - millis > PAUSE_MS : incident.first - revision > PAUSE_REVISIONS);
-  if (!incident || (isLater && !before)) {
+  if (!incident || (!isNear(incident) && !before)) {
     incident = {
       namespace, isWhole: before > 0, below: folder.startsWith(below) ? folder : below, key, object,
-      last: revision, deleted: new Map(), kinds: new Set(),
+      last: generated[0]?.first ?? revision, deleted: new Map(), kinds: new Set(),
     };
     found.open.set(id, incident);
     found.all.push(incident);
@@ -114,10 +141,10 @@ function table(place, all) {
     })));
 }
 
-function titleOf({isWhole, namespace, below, key, object, deleted, kinds}) {
+function titleOf({isWhole, namespace, below, key, object, deleted, kinds}, isCounted = true) {
   const where = namespace ? ` in ${show(namespace)}` : '';
   if (isWhole) {
-    return [h('strong', {}, `namespace ${show(namespace)}`), `, ${count(deleted.size, 'object')}`];
+    return [h('strong', {}, `namespace ${show(namespace)}`), isCounted && `, ${count(deleted.size, 'object')}`];
   }
   if (!object) {
     return deleted.size === 1 ? keyText(key) : [`${count(deleted.size, 'key')} below `, keyText(below)];
@@ -166,6 +193,7 @@ function deletions(place, rows, asObjects) {
         h('td', {class: 'time'}, timeText(row.time_ms, 'short')),
         keyCells(place, key, keyLink(place, key, {rev: row.kv.mod_revision}), asObjects),
         h('td', {class: 'number'}, size(row.value_bytes ?? 0)),
-        h('td', {class: 'time'}, h('span', {class: exists ? 'kind created' : 'kind deleted'}, exists ? 'exists again' : 'missing')));
+        h('td', {class: 'time'}, exists ? h('span', {class: 'kind created'}, 'exists again')
+          : row.explanation?.generated ? h('span', {class: 'quiet'}, 'generated') : h('span', {class: 'kind deleted'}, 'missing')));
     })));
 }

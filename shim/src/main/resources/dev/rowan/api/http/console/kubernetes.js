@@ -34,6 +34,9 @@ const BY_PATH = new Map(KINDS.map(each => [each.path, each]));
 /** Keys that change all the time, and say little. */
 export const NOISE = ['events', 'leases', 'masterleases', 'peerserverleases'].map(path => `${REGISTRY}${path}/`);
 
+/** kube-apiserver writes this key before each compaction. */
+export const COMPACTION_KEY = 'compact_rev_key';
+
 function plural(kind) {
   return kind.toLowerCase().replace(/s$/, 'se').replace(/([^aeiou])y$/, '$1ie') + 's';
 }

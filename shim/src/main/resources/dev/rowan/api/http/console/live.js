@@ -3,19 +3,24 @@
 import {Failure, UNAVAILABLE, UNREACHABLE, stream} from './api.js';
 import {below, show} from './bytes.js';
 import {h, notice, problem, timeText} from './elements.js';
+import {explain, whatChanged} from './explain.js';
 import {count, size} from './format.js';
 import {reload} from './place.js';
 import {keyCells, keyHeads, timeHead} from './rows.js';
-import {heading, isKubernetes, keyLink, noiseField, passes, scopeForm} from './scope.js';
+import {heading, isKubernetes, keyLink, noiseField, passes, quietRange, scopeForm} from './scope.js';
 
 const ROWS_MAX = 200;
 const RETRY_MS = 2000;
+
+/** The pause between two requests for explanations, and the rows of one. */
+const EXPLAIN_MS = 500;
+const EXPLAINED_MAX = 50;
 
 export async function live(place, signal) {
   const status = h('p', {class: 'quiet', id: 'summary', role: 'status'}, 'Connecting…');
   const body = h('tbody', {});
   const error = h('div', {});
-  const view = {place, status, body, waiting: [], seen: 0, paused: false, next: 0, drawn: false};
+  const view = {place, status, body, waiting: [], seen: 0, paused: false, next: 0, drawn: false, unexplained: []};
   const created = new Promise(resolve => { view.created = resolve; });
   const pause = h('button', {type: 'button', id: 'pause', 'aria-pressed': 'false', click: () => {
     view.paused = !view.paused;
@@ -30,6 +35,7 @@ export async function live(place, signal) {
   const watching = follow(view, signal);
   // If the first watch is refused, so is the view: a login may help.
   await Promise.race([watching, created]);
+  keepExplaining(view, signal);
   watching.catch(failure => {
     if (signal.aborted) {
       return;
@@ -50,10 +56,21 @@ export async function live(place, signal) {
       place.values.at && notice('', 'Live changes are those of now, not of the past.'),
       status, error,
       h('table', {class: 'list stacked'},
-        h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(isKubernetes(place)), h('th', {class: 'number'}, 'Size'))),
+        h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(isKubernetes(place)), h('th', {class: 'number'}, 'Size'),
+          h('th', {}, 'What, and by whom'))),
         body),
     ],
   };
+}
+
+/** Fills in what the newest rows have changed. In a flood of events, older rows stay without. */
+async function keepExplaining(view, signal) {
+  while (!signal.aborted) {
+    const lines = view.unexplained.splice(0).reverse();
+    await explain(quietRange(view.place), lines.map(line => line.row), signal,
+      () => lines.forEach(line => line.cell.replaceChildren(whatChanged(line.row))));
+    await new Promise(resolve => setTimeout(resolve, EXPLAIN_MS));
+  }
 }
 
 /** Watches until the view is left, also after the server was away. */
@@ -113,7 +130,11 @@ function draw(view) {
     view.status.textContent = `Paused. ${count(view.waiting.length, 'newer change')}${view.waiting.length === ROWS_MAX ? ' or more' : ''}.`;
     return;
   }
-  view.body.prepend(...view.waiting.reverse().map(event => row(view.place, event)));
+  const lines = view.waiting.map(event => row(view.place, event));
+  view.unexplained = [...view.unexplained, ...view.waiting.map((event, i) => ({
+    row: {kv: {key: btoa(event.key), mod_revision: String(event.revision)}}, cell: lines[i].lastChild,
+  }))].slice(-EXPLAINED_MAX);
+  view.body.prepend(...lines.reverse());
   view.waiting = [];
   while (view.body.rows.length > ROWS_MAX) {
     view.body.lastChild.remove();
@@ -129,5 +150,6 @@ function row(place, event) {
     h('td', {class: 'time'}, timeText(event.time, 'short')),
     h('td', {}, h('span', {class: `kind ${kind}`}, kind)),
     keyCells(place, event.key, keyLink(place, event.key, target), isKubernetes(place)),
-    h('td', {class: 'number'}, event.deleted ? '' : size(event.bytes)));
+    h('td', {class: 'number'}, event.deleted ? '' : size(event.bytes)),
+    h('td', {class: 'told'}));
 }

@@ -1,6 +1,6 @@
 // Shows the view that the URL names, and what all views have in common.
 
-import {logout, user} from './api.js';
+import {call, isRevision, logout, user} from './api.js';
 import {changes} from './changes.js';
 import {flat, h, problem} from './elements.js';
 import {incident, incidents} from './incidents.js';
@@ -51,6 +51,7 @@ async function render() {
   let page;
   try {
     page = await view.show(place, calls.signal);
+    page.shown = await withTime(place, page.shown, calls.signal);
   } catch (error) {
     if (calls.signal.aborted) {
       return;
@@ -87,6 +88,15 @@ async function render() {
     }
     clicked = false;
   }
+}
+
+/** The moment that a page shows. A revision gets its time, if the server knows that. */
+async function withTime({values: {at, key, below}}, shown, signal) {
+  if (Number(shown?.time_ms) || !isRevision(at)) {
+    return shown;
+  }
+  const request = {key: btoa(key || below || '/'), at: {revision: at}, limit: 1};
+  return (await call('history/range', request, signal).catch(() => ({}))).at ?? shown;
 }
 
 /** The parts around the view. */

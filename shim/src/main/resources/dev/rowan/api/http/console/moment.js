@@ -8,6 +8,7 @@ import {time, zone} from './format.js';
 import {change} from './place.js';
 
 const MINUTE = 60000;
+const UNITS = {s: 1000, m: MINUTE, h: 60 * MINUTE, d: 24 * 60 * MINUTE, w: 7 * 24 * 60 * MINUTE};
 const AGO = [
   [5, '5 minutes ago'], [15, '15 minutes ago'], [60, '1 hour ago'],
   [6 * 60, '6 hours ago'], [24 * 60, '1 day ago'],
@@ -27,8 +28,12 @@ function inUrl(millis) {
   return new Date(millis).toISOString().replace(/\.\d+/, '');
 }
 
-/** The milliseconds of a local time as the pages show it; NaN for other texts. */
+/** The milliseconds of a local time as the pages show it, or of one like "2h ago"; NaN for other texts. */
 function fromLocal(value) {
+  const [, amount, unit] = /^(\d{1,6}) *(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: +ago)?$/.exec(value.trim()) ?? [];
+  if (amount) {
+    return Date.now() - amount * UNITS[unit[0]];
+  }
   const [, day, clock = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?$/.exec(value.trim()) ?? [];
   return new Date(`${day}T${clock}`).getTime();
 }
@@ -42,7 +47,7 @@ function endOf(value) {
 function timeInput(attributes) {
   const input = h('input', {
     class: 'when', placeholder: 'YYYY-MM-DD hh:mm:ss', autocomplete: 'off', ...attributes,
-    input: () => input.setCustomValidity(Number.isNaN(fromLocal(input.value)) ? `Write a time like ${time(Date.now())}.` : ''),
+    input: () => input.setCustomValidity(Number.isNaN(fromLocal(input.value)) ? `Write a time like ${time(Date.now())}, or 2h ago.` : ''),
   });
   return input;
 }

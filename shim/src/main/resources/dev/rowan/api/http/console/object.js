@@ -183,6 +183,7 @@ function whole(context, as) {
   return [
     deleted && notice('bad', h('p', {}, h('strong', {}, 'Deleted '), timeText(millis),
       '. This is what was deleted.')),
+    deleted && bringBack(context, name),
     h('dl', {class: 'facts'},
       fact('Size', size(row.value_bytes ?? 0)),
       fact('Revision', number(row.kv.mod_revision)),
@@ -208,7 +209,6 @@ function whole(context, as) {
       : as === 'hex' || text === null ? bytesView(bytes)
         : text === '' ? h('p', {class: 'quiet'}, 'The value is empty.') : textView(text),
     revealed === key && decoded(secretValues(shown.text)),
-    deleted && bringBack(context, name),
   ];
 }
 

@@ -3,7 +3,7 @@
 import {call, user} from './api.js';
 import {below, fromText, show, toText} from './bytes.js';
 import {h, field, problem} from './elements.js';
-import {NOISE, prefixOf, storedKinds} from './kubernetes.js';
+import {COMPACTION_KEY, NOISE, prefixOf, storedKinds} from './kubernetes.js';
 import {change, link, reload, replace} from './place.js';
 import {ownPrefixes} from './roles.js';
 
@@ -42,14 +42,15 @@ function hiddenPrefixes(place) {
 
 function noiseBelow(place) {
   const {below: prefix = ''} = place.values;
-  return '/registry/'.startsWith(prefix) ? NOISE : [];
+  return prefix === '' ? [...NOISE, COMPACTION_KEY] : '/registry/'.startsWith(prefix) ? NOISE : [];
 }
 
-export function noiseField(place) {
-  return noiseBelow(place).length > 0 && h('label', {class: 'tick'}, h('input', {
+/** The box that shows routine changes. With a label of its own, it appears for all keys of Kubernetes. */
+export function noiseField(place, label) {
+  return (label ? isKubernetes(place) : noiseBelow(place).length > 0) && h('label', {class: 'tick'}, h('input', {
     type: 'checkbox', id: 'noise', checked: Boolean(place.values.noise),
     change: event => { location.hash = change(place, {noise: event.target.checked ? 1 : '', page: ''}); },
-  }), ' Leases and events');
+  }), ' ', label ?? 'Leases and events');
 }
 
 export function isFiltered(place) {

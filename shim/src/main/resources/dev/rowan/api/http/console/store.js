@@ -4,11 +4,13 @@ import {call, user} from './api.js';
 import {show} from './bytes.js';
 import {h, keyText, notice, timeText} from './elements.js';
 import {count, number, rate, size} from './format.js';
+import {recentIncidents} from './incidents.js';
 import {change, link} from './place.js';
 import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
 
 const PARTS_MAX = 50;
+const INCIDENTS_MAX = 3;
 const ORDERS = {keys: 'Keys', bytes: 'Size', writes_per_second: 'Writes/s'};
 
 export async function store(place, signal) {
@@ -20,13 +22,16 @@ export async function store(place, signal) {
   ]);
   const list = resources.resources ?? [];
   const isCounted = Number(resources.measured_ms) > 0;
+  const recent = h('section', {id: 'recent'});
+  recentIncidents(place, INCIDENTS_MAX, signal).then(content => recent.append(...content));
   return {
     title: 'Store',
     content: [
       h('h1', {tabindex: -1, id: 'title'}, 'What fills the store'),
       figures(status, list),
-      resources.backup && backup(resources.backup),
+      resources.backup ? backup(resources.backup) : h('p', {class: 'quiet'}, 'This server has no continuous backup: --backup-url sets one up.'),
       (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
+      recent,
       list.length > 0 ? table(place, list, (parts || {}).resources ?? [], isCounted) : isCounted && await nothing(place),
       measured(place, resources),
     ],

@@ -119,7 +119,8 @@ function objects(job, entries, changed) {
   return h('ul', {class: 'objects', 'aria-label': 'Objects to bring back'},
     entries.slice(0, LISTED_MAX).map(entry => h('li', {},
       h('label', {}, tick(entry), ' ', titleOf(entry)),
-      entry.changes && h('small', {}, entry.changes.join(' ')))),
+      entry.changes && h('small', {}, entry.changes.join(' ')),
+      entry.commands?.map(text => command(text)))),
     entries.length > LISTED_MAX && h('li', {class: 'quiet'}, `and ${count(entries.length - LISTED_MAX, 'other')}`));
 }
 

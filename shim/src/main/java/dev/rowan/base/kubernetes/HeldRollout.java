@@ -1,0 +1,88 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.common.primitives.Longs;
+import com.google.gson.JsonObject;
+import dev.rowan.proto.rowanpb.ManifestEntry;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A workload that keeps pods on an older template than its own. Its controller cannot recreate that
+ * state. So the objects that hold the state come back too, and the controller adopts them.
+ *
+ * @param newest the name of a StatefulSet's newest revision; empty for other kinds
+ */
+record HeldRollout(String newest) {
+  private static final String REVISION_LABEL = "controller-revision-hash";
+
+  /** Returns null unless the object holds a rollout. */
+  static @Nullable HeldRollout of(KubernetesObject object, JsonObject tree) {
+    JsonObject spec = Json.object(tree, "spec");
+    JsonObject status = Json.object(tree, "status");
+    boolean manual = Json.text(Json.object(spec, "updateStrategy"), "type").equals("OnDelete");
+    String newest = Metadata.name(status, "updateRevision");
+    boolean held =
+        object.group().equals("apps")
+            && switch (object.kind()) {
+              // A paused Deployment creates no ReplicaSet.
+              case "Deployment" -> Json.text(spec, "paused").equals("true");
+              case "StatefulSet" ->
+                  (manual || hasPartition(spec))
+                      && !Metadata.name(status, "currentRevision").equals(newest);
+              case "DaemonSet" ->
+                  manual
+                      && count(status, "updatedNumberScheduled")
+                          < count(status, "currentNumberScheduled");
+              default -> false;
+            };
+    return held ? new HeldRollout(newest) : null;
+  }
+
+  private static boolean hasPartition(JsonObject spec) {
+    return count(Json.object(spec, "updateStrategy", "rollingUpdate"), "partition") > 0;
+  }
+
+  private static long count(JsonObject from, String field) {
+    return Objects.requireNonNullElse(Longs.tryParse(Json.text(from, field)), 0L);
+  }
+
+  /** Whether the workload needs an object that it controls. It recreates the newest revision. */
+  boolean needs(KubernetesObject dependent) {
+    JsonObject tree = newest.isEmpty() ? null : dependent.tree();
+    return tree == null
+        || !(dependent.name().equals(newest)
+            || Json.text(Json.object(tree, "metadata", "labels"), REVISION_LABEL).equals(newest));
+  }
+
+  /** Says how a workload comes back. A StatefulSet names its old revision only in its status. */
+  static void describe(KubernetesObject workload, JsonObject tree, ManifestEntry.Builder entry) {
+    JsonObject spec = Json.object(tree, "spec");
+    if (workload.kind().equals("Deployment")) {
+      entry.addChanges("It is paused, and comes back with its ReplicaSets.");
+    } else if (workload.kind().equals("StatefulSet") && hasPartition(spec)) {
+      JsonObject patch = new JsonObject();
+      patch.add("status", new JsonObject());
+      Json.object(patch, "status")
+          .addProperty(
+              "currentRevision", Metadata.name(Json.object(tree, "status"), "currentRevision"));
+      entry
+          .addChanges(
+              "Its partition keeps pods on an older revision, and they come back too. Until you patch its status, their successors get the newest revision.")
+          .addCommands(
+              Shell.line(
+                  "kubectl",
+                  "patch",
+                  "statefulset",
+                  workload.name(),
+                  "-n",
+                  workload.namespace(),
+                  "--subresource=status",
+                  "--type=merge",
+                  "-p",
+                  patch.toString()));
+    } else {
+      entry.addChanges(
+          "It updates pods only when they are deleted, so its older pods come back too.");
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Finds out why a namespace doesn't end, from the objects that are left. Not thread-safe. */
+public final class Termination {
+  private static final int NAMED_MAX = 20;
+
+  private final List<String> reasons = new ArrayList<>();
+  private final List<String> commands = new ArrayList<>();
+  private int blockers;
+
+  /** Adds the namespace or one of its objects. */
+  public void add(String yaml) {
+    JsonObject tree;
+    try {
+      tree = Trees.of(yaml);
+    } catch (LimitException e) {
+      return;
+    }
+    if (tree == null) {
+      return;
+    }
+    JsonObject metadata = Json.object(tree, "metadata");
+    String kind = Metadata.name(tree, "kind");
+    if (kind.equals("Namespace")) {
+      addFailures(tree);
+    }
+    if (!metadata.has("deletionTimestamp")) {
+      return;
+    }
+    String version = Metadata.name(tree, "apiVersion");
+    String group = version.contains("/") ? "." + version.substring(0, version.indexOf('/')) : "";
+    String name = kind.toLowerCase(Locale.ROOT) + group + "/" + Metadata.name(metadata, "name");
+    List<String> words = new ArrayList<>(List.of("kubectl"));
+    if (metadata.has("namespace")) {
+      words.addAll(List.of("-n", Metadata.name(metadata, "namespace")));
+    }
+    if (metadata.get("finalizers") instanceof JsonArray finalizers && !finalizers.isEmpty()) {
+      words.addAll(
+          List.of("patch", name, "--type=merge", "-p", "{\"metadata\":{\"finalizers\":null}}"));
+      addBlocker(name + " waits for the finalizers " + Metadata.cut(finalizers.toString()), words);
+    } else if (kind.equals("Pod")) {
+      words.addAll(List.of("delete", name, "--force", "--grace-period=0"));
+      addBlocker(name + " waits for its node", words);
+    }
+  }
+
+  /** An API that doesn't answer blocks a namespace without any object. */
+  private void addFailures(JsonObject namespace) {
+    for (JsonObject condition : Json.objects(Json.object(namespace, "status"), "conditions")) {
+      if (Json.text(condition, "type").endsWith("Failure")
+          && Json.text(condition, "status").equals("True")) {
+        reasons.add(Metadata.name(condition, "message"));
+      }
+    }
+  }
+
+  private void addBlocker(String reason, List<String> command) {
+    if (++blockers <= NAMED_MAX) {
+      reasons.add(reason);
+      commands.add(Shell.line(command));
+    }
+  }
+
+  /** What blocks the namespace. The texts are not escaped. */
+  public List<String> reasons() {
+    return blockers <= NAMED_MAX
+        ? reasons
+        : Stream.concat(reasons.stream(), Stream.of("and " + (blockers - NAMED_MAX) + " more"))
+            .toList();
+  }
+
+  /** Commands that remove the objects without their clean-up. */
+  public List<String> commands() {
+    return commands;
+  }
+}

@@ -1,0 +1,76 @@
+package dev.rowan.cli.inspect;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Checks that Kubernetes keeps the encrypted objects that an undelete has written. Rowan cannot see
+ * their owners, and Kubernetes deletes an object whose owner has a new uid. Not thread-safe.
+ */
+final class EncryptedObjects {
+  /** The garbage collector needs less than a second, and deletes 20 objects in each. */
+  private static final Duration WAIT_MIN = Duration.ofSeconds(5);
+
+  private static final Duration WAIT_EACH = Duration.ofMillis(100);
+
+  private static final Pattern CORE_KEY =
+      Pattern.compile(".*/(secrets|configmaps)/([a-z0-9.-]+)/([a-z0-9.-]+)");
+
+  /** The revisions at which the keys were written. */
+  private final Map<ByteString, Long> written = new LinkedHashMap<>();
+
+  /** Reads the store. */
+  interface Keys {
+    boolean exists(ByteString key) throws CommandException;
+  }
+
+  void add(ByteString key, long revision) {
+    written.put(key, revision);
+  }
+
+  /** Waits for the garbage collector. Returns the number of objects that it has deleted. */
+  int check(Keys store, Consumer<String> notes) throws CommandException {
+    if (written.isEmpty()) {
+      return 0;
+    }
+    Duration wait = WAIT_MIN.plus(WAIT_EACH.multipliedBy(written.size()));
+    notes.accept(
+        "waiting %d s to see whether Kubernetes keeps the encrypted objects"
+            .formatted(wait.toSeconds()));
+    Uninterruptibles.sleepUninterruptibly(wait);
+    List<String> remedies = new ArrayList<>();
+    for (Map.Entry<ByteString, Long> each : written.entrySet()) {
+      if (!store.exists(each.getKey())) {
+        remedies.add(remedy(each.getKey().toStringUtf8(), each.getValue()));
+      }
+    }
+    if (!remedies.isEmpty()) {
+      notes.accept(
+          "Kubernetes has deleted objects again, because their owners are gone or have new uids. Within five minutes, these commands create them without owners:"
+              + VisibleText.list(remedies));
+    }
+    return remedies.size();
+  }
+
+  /** kube-apiserver decrypts the object for a list at the revision at which it existed. */
+  private static String remedy(String key, long revision) {
+    Matcher parts = CORE_KEY.matcher(key);
+    if (!parts.matches()) {
+      return "# %s: list its resource with kubectl get --raw and resourceVersion=%d&resourceVersionMatch=Exact, and create it without ownerReferences"
+          .formatted(key, revision);
+    }
+    return ("kubectl get --raw '/api/v1/namespaces/%s/%s?fieldSelector=metadata.name=%s&resourceVersion=%d&resourceVersionMatch=Exact'"
+            + " | kubectl patch --local -f - -o json --type=merge -p '{\"metadata\":{\"ownerReferences\":null,\"resourceVersion\":null}}'"
+            + " | kubectl create -f -")
+        .formatted(parts.group(2), parts.group(1), parts.group(3), revision);
+  }
+}
