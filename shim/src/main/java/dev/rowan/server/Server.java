@@ -150,7 +150,7 @@ public final class Server implements AutoCloseable {
             ? null
             : part(Backups.start(store, config.endpoint(), backup, host)).status();
     if (backup == null) {
-      MissingBackup.check(store, config.endsBackup(), metrics.register());
+      MissingBackup.watch(store, config.endsBackup(), metrics.register());
     }
     var made = new Services(store, cluster, config, host, backups);
     services.addAll(made.all());

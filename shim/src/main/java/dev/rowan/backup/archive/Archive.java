@@ -133,6 +133,15 @@ public final class Archive implements AutoCloseable {
     return parse(text(PULSE), pulse) && pulse.getBeat() > 0 ? pulse.build() : null;
   }
 
+  /** As {@link #pulse}, but also null if the bucket refuses the object. */
+  public @Nullable Pulse pulseIfReadable() {
+    try {
+      return pulse();
+    } catch (BucketException e) {
+      return null;
+    }
+  }
+
   public void put(Pulse pulse) throws IOException {
     bucket.put(PULSE, json(pulse));
   }
@@ -212,15 +221,14 @@ public final class Archive implements AutoCloseable {
   public @Nullable Point newest(List<Generation> generations) throws BucketException {
     Point newest = null;
     for (Generation generation : generations.reversed()) {
-      // A writer adds to its old generation until the new one has taken over.
+      // A writer adds to its old generation until a new one has taken over, which may fail often.
       if (newest != null && generation.writer() != newest.generation().writer()) {
         break;
       }
       List<Point> points = points(generation);
-      if (!points.isEmpty() && newest != null) {
-        return points.getLast().follows(newest) ? points.getLast() : newest;
+      if (!points.isEmpty() && (newest == null || points.getLast().follows(newest))) {
+        newest = points.getLast();
       }
-      newest = points.isEmpty() ? newest : points.getLast();
     }
     return newest;
   }
@@ -237,22 +245,14 @@ public final class Archive implements AutoCloseable {
           + " was begun later and has no backup: it is unfinished, or was deleted\n";
     }
     // In this order, the listing has every object that the pulse names.
-    String archived = archivedName();
+    Pulse pulse = pulseIfReadable();
+    String archived = pulse == null ? "" : pulse.getNewest();
     int slash = archived.indexOf('/') + 1;
     boolean there =
         slash == 0
             || bucket.list(archived.substring(0, slash)).stream()
                 .anyMatch(entry -> entry.name().equals(archived.substring(slash)));
     return there ? "" : archived + " was archived, and is missing\n";
-  }
-
-  private String archivedName() {
-    try {
-      Pulse pulse = pulse();
-      return pulse == null ? "" : pulse.getNewest();
-    } catch (BucketException e) {
-      return "";
-    }
   }
 
   /** Deletes a generation. If that fails halfway, it has neither a claim nor {@code ready}. */

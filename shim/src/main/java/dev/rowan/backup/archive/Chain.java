@@ -188,8 +188,10 @@ public record Chain(List<Point> points, long revision) {
 
   /** Says what a listing shows to be missing; null if that is nothing. */
   public @Nullable String gap() {
-    if (unbroken() > 0 && points.getFirst().bytes() == 0) {
-      return points.getFirst().name() + " is missing";
+    for (Point point : points.subList(0, unbroken())) {
+      if (point.bytes() == 0) {
+        return point.name() + " is missing, or empty";
+      }
     }
     return unbroken() < points.size() ? missing() : null;
   }

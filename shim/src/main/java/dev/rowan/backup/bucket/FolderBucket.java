@@ -224,7 +224,11 @@ final class FolderBucket implements Bucket {
 
   private BucketException failure(String action, String name, @Nullable IOException e) {
     if (e instanceof NoSuchFileException && !Files.exists(root)) {
-      return new BucketException("there is no folder " + root + ": mount it, or create it", e);
+      return new BucketException(
+          "there is no folder "
+              + root
+              + ": check its name, and that its disk is mounted. A new archive needs an empty folder",
+          e);
     }
     return new BucketException("cannot " + action + " " + root.resolve(name) + ": " + reason(e), e);
   }

@@ -5,6 +5,7 @@ import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchivedSnapshot;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.LastWrite;
@@ -16,7 +17,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +46,9 @@ final class Archiver {
   /** After a failed upload, the pause is this many times as long as reading the store took. */
   private static final int SNAPSHOT_PAUSE_FACTOR = 10;
 
+  /** After so many intervals with uploads but without a check, a new generation begins. */
+  private static final int FAILED_CHECKS_MAX = 30;
+
   /** A drill waits this many intervals after a start, so that there are segments to restore. */
   private static final int DRILL_AFTER_INTERVALS = 6;
 
@@ -66,6 +73,9 @@ final class Archiver {
 
   /** The generation that got the last segment. Guarded by this object. */
   private @Nullable GenerationWriter writing;
+
+  /** Checks in a row that could not read the bucket. Guarded by this object. */
+  private int failedChecks;
 
   /** The number of the last claim. Used by keepUp. */
   private long claimed;
@@ -169,10 +179,15 @@ final class Archiver {
 
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
-      if (fenceCheck.isDue()) {
-        check(writer);
-      }
+      BucketException unchecked = fenceCheck.isDue() ? check(writer) : null;
       writer.write();
+      if (unchecked != null) {
+        if (++failedChecks >= FAILED_CHECKS_MAX) {
+          failedChecks = 0;
+          writer.doubt();
+        }
+        throw unchecked;
+      }
     } catch (LogException.Corrupt e) {
       writer.end();
       throw e;
@@ -185,12 +200,20 @@ final class Archiver {
     }
   }
 
-  /** Checks that a restore would still choose the generation, and find its objects. */
-  private void check(GenerationWriter writer) throws IOException {
+  /**
+   * Checks that a restore would still choose the generation, and find its objects.
+   *
+   * @return the failure of a read, which must not stop uploads; otherwise null
+   */
+  private @Nullable BucketException check(GenerationWriter writer) throws IOException {
     try {
       fence.check(writer.generation().name());
       writer.checkStored();
       fenceCheck.after(FENCE_PERIOD);
+      failedChecks = 0;
+      return null;
+    } catch (BucketException e) {
+      return e;
     } catch (ArchiveException e) {
       writer.lose();
       throw e;
@@ -199,10 +222,19 @@ final class Archiver {
 
   /** Shows that this process still writes the archive. */
   void beat() {
+    if (stopping && !heartbeat.isHolding()) {
+      return;
+    }
     if (!seat.isLeading() && !isWriting()) {
       var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
-    } else if (heartbeat.isHolding()) {
-      var _ = attempt(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
+    } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
+      var _ =
+          attempt(
+              BackupTask.WRITER,
+              () -> {
+                fence.resume();
+                heartbeat.beat(Pulse.State.RUNS);
+              });
     }
   }
 
@@ -308,7 +340,8 @@ final class Archiver {
       pause = pause.plus(clocks.since(began).multipliedBy(SNAPSHOT_PAUSE_FACTOR));
       hold.advance(taken.ready().getHead().getRevision());
       hold.yieldTo(shared.writeSoon());
-      status.addUploaded(taken.upload(archive));
+      long bytes = taken.upload(archive);
+      status.addUploaded(bytes);
       fence.check(name);
       // Moments before this one may expire once it is old enough, so it must not be too early.
       Ready ready = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis()).build();
@@ -316,7 +349,7 @@ final class Archiver {
       // The old generation reaches past the snapshot, so that no revision lies between the two.
       var _ = archiveChanges();
       takeOver(
-          new GenerationWriter(shared, new Generation(name, true, ready, null), hold, began),
+          new GenerationWriter(shared, new Generation(name, true, ready, null), hold, began, bytes),
           began);
     } catch (IOException | LogException | RuntimeException e) {
       hold.close();
@@ -373,20 +406,30 @@ final class Archiver {
             () -> {
               Expiry expiry = new Expiry(archive, own);
               var _ = attempt(BackupTask.KEY, () -> Audit.checkKeys(archive, expiry.kept()));
+              Drills drills = Drills.read(archive.bucket(), clocks.now());
               var _ =
                   attempt(
-                      BackupTask.AUDIT, () -> Audit.checkObjects(archive, expiry.kept(), status));
-              Drills drills = Drills.read(archive.bucket(), clocks.now());
+                      BackupTask.AUDIT,
+                      () -> Audit.checkObjects(archive, expiry.kept(), drills, status));
               Drills.Mark passed = drills.lastPassed();
               status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
               int before = expiry.kept().size();
               expiry.deleteExpired(
-                  passed == null ? null : passed.generation(),
+                  spared(passed),
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
-              drills.deleteOld(archive.bucket());
+              drills.deleteOld(archive.bucket(), expiry.kept());
               // After a deletion, the checks run again on what is left.
               retention.after(expiry.kept().size() < before ? Duration.ZERO : RETENTION_PERIOD);
             });
+  }
+
+  /** The last generation that passed a drill, and the one that takes segments. */
+  private Set<String> spared(Drills.@Nullable Mark passed) {
+    GenerationWriter writer = newest;
+    return Stream.of(
+            passed == null ? "" : passed.generation(),
+            writer == null ? "" : writer.generation().name())
+        .collect(Collectors.toSet());
   }
 
   private void checkRunning() {
@@ -408,6 +451,7 @@ final class Archiver {
 
   /** Uploads the last changes, and says that the archive is free. Returns whether it has them. */
   boolean finish() {
+    stopping = true;
     boolean whole = archiveChanges() && (isWriting() || !seat.isLeading());
     Pulse.State state = seat.shared() ? Pulse.State.YIELDED : Pulse.State.STOPPED;
     var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));

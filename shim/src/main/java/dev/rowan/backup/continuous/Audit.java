@@ -5,10 +5,16 @@ import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
+import dev.rowan.proto.rowanpb.Ready;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Checks by listings that the generations within the retention can be restored. Blocks. */
 final class Audit {
@@ -25,15 +31,21 @@ final class Audit {
   }
 
   /** Reports the oldest time that can be restored, and fails if a generation lacks an object. */
-  static void checkObjects(Archive archive, List<Generation> generations, BackupStatus status)
+  static void checkObjects(
+      Archive archive, List<Generation> generations, Drills drills, BackupStatus status)
       throws IOException {
     List<Long> claims = archive.claims();
     List<String> gaps = new ArrayList<>();
+    Map<Long, Long> reached = new HashMap<>();
     Instant oldest = Instant.EPOCH;
     for (Generation each : generations.reversed()) {
       List<Point> points = archive.points(each);
+      points.forEach(point -> reached.merge(each.writer(), point.revision(), Math::max));
       if (each.complete() || !(points.isEmpty() || each.isLeftOver(claims, generations))) {
         String gap = each.ready() == null ? each.notReady() : new Chain(points, 0).gap();
+        if (gap == null && drills.isDamaged(each)) {
+          gap = "a drill has found generation " + each.name() + " damaged";
+        }
         if (gap == null) {
           oldest = each.began();
         } else {
@@ -41,11 +53,36 @@ final class Audit {
         }
       }
     }
+    gaps.addAll(lostEnds(generations, reached));
     status.setOldest(oldest);
     if (!gaps.isEmpty()) {
       throw new ArchiveException(
           String.join("; ", gaps)
               + ". Some moments cannot be restored. This error ends when their generation is deleted");
     }
+  }
+
+  /**
+   * Finds generations that have lost their last segments. The next one knows where they ended.
+   *
+   * @param reached the highest revision of each writer
+   */
+  private static List<String> lostEnds(List<Generation> generations, Map<Long, Long> reached) {
+    Set<String> names =
+        generations.stream()
+            .filter(Generation::complete)
+            .map(Generation::name)
+            .collect(Collectors.toSet());
+    return generations.stream()
+        .map(Generation::ready)
+        .filter(Objects::nonNull)
+        .map(Ready::getInherited)
+        .filter(end -> names.contains(end.getGeneration()))
+        .filter(end ->
+            reached.getOrDefault(Generation.writer(end.getGeneration()), Long.MAX_VALUE)
+                < end.getRevision())
+        .map(end -> "generation " + end.getGeneration() + " has lost its last segments")
+        .distinct()
+        .toList();
   }
 }

@@ -71,7 +71,16 @@ final class Driller {
     Duration age = drills.sincePassed();
     boolean compared = false;
     for (String generation : unchecked(drills, current)) {
-      compared |= checkEnded(generation, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
+      try {
+        compared |= checkEnded(generation, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
+      } catch (BucketException e) {
+        // An object that the bucket refuses twice would hold up all later drills.
+        if (failed != null && failed.generation().equals(generation) && e.pause().isZero()) {
+          new Drills.Mark(shared.clocks().now(), generation, Drills.Kind.DAMAGED)
+              .put(archive.bucket());
+        }
+        throw e;
+      }
     }
     Duration left = Drills.PERIOD.minus(age);
     if (!compared && (failed != null || !left.isPositive())) {

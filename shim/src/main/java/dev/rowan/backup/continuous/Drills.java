@@ -52,6 +52,10 @@ record Drills(List<Mark> marks, Instant now) {
           + kind.name().toLowerCase(Locale.ROOT);
     }
 
+    private boolean isDamage(Generation of) {
+      return kind == Kind.DAMAGED && generation.equals(of.name());
+    }
+
     void put(Bucket bucket) throws BucketException {
       bucket.put(name(), ByteSource.empty());
     }
@@ -110,11 +114,15 @@ record Drills(List<Mark> marks, Instant now) {
         .orElse(null);
   }
 
+  boolean isDamaged(Generation generation) {
+    return marks.stream().anyMatch(mark -> mark.isDamage(generation));
+  }
+
   /** Deletes the marks that no longer decide anything. */
-  void deleteOld(Bucket bucket) throws BucketException {
+  void deleteOld(Bucket bucket, List<Generation> kept) throws BucketException {
     List<@Nullable Mark> needed = Arrays.asList(last(_ -> true), lastPassed(), lastEnded());
     for (Mark mark : marks) {
-      if (!needed.contains(mark)) {
+      if (!needed.contains(mark) && kept.stream().noneMatch(mark::isDamage)) {
         bucket.delete(mark.name());
       }
     }

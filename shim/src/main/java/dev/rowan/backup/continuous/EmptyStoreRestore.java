@@ -82,9 +82,16 @@ public final class EmptyStoreRestore {
     try (Archive archive = opening.get()) {
       RestoreTarget.checkEmpty(store);
       Liveness.Verdict writer = liveness.look(archive, Liveness.Asker.EMPTY);
-      if (writer == Liveness.Verdict.ALIVE || writer == Liveness.Verdict.UNKNOWN) {
+      boolean unproved = writer == Liveness.Verdict.SILENT;
+      if (writer != Liveness.Verdict.GONE && (!unproved || liveness.hasSeenAlive())) {
         awaitWriter(writer);
         return false;
+      }
+      if (unproved) {
+        log.atWarn()
+            .addKeyValue("archive", from)
+            .log(
+                "the archive takes no writes, so its last writer may still run; restoring it all the same");
       }
       var plan =
           new ArchiveRestore.Plan(
@@ -145,6 +152,11 @@ public final class EmptyStoreRestore {
           .addKeyValue("archive", from)
           .log(
               "another store that runs writes to the archive; the start waits. Stop that store, or restore a copy with rowan restore");
+    } else if (writer == Liveness.Verdict.SILENT) {
+      log.atError()
+          .addKeyValue("archive", from)
+          .log(
+              "the archive takes no writes, so its writer may still run; the start waits. Repair the bucket");
     } else {
       log.atInfo()
           .addKeyValue("archive", from)

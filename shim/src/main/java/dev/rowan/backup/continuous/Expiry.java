@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,10 +70,10 @@ final class Expiry {
   /**
    * Deletes what has expired. One generation that fails doesn't keep the others.
    *
-   * @param drilled the name of the last generation that passed a drill
+   * @param spared the names of generations that stay
    * @param fromMillis the oldest running time that must stay restorable
    */
-  void deleteExpired(@Nullable String drilled, long fromMillis) throws BucketException {
+  void deleteExpired(Set<String> spared, long fromMillis) throws BucketException {
     List<Generation> ready = kept.stream().filter(each -> each.ready() != null).toList();
     // The moments before the newest generation that is old enough are needed no more.
     long needed = 0;
@@ -86,7 +87,7 @@ final class Expiry {
     for (Generation each : List.copyOf(kept)) {
       boolean expired =
           each.number() < needed || redundant.contains(each) || each.isLeftOver(claims, kept);
-      if (expired && !each.name().equals(drilled)) {
+      if (expired && !spared.contains(each.name())) {
         delete(each);
       }
     }

@@ -133,7 +133,7 @@ final class Fence {
       Ready ready = each.ready();
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
-    Pulse pulse = archive.pulse();
+    Pulse pulse = archive.pulseIfReadable();
     // A replaced writer may have written the last pulse, with a time that its successor lacks.
     if (pulse != null
         && claim != null
@@ -169,6 +169,19 @@ final class Fence {
     heartbeat.beat(Pulse.State.RUNS);
     succession.note(offer.end, offer.notes);
     return generation;
+  }
+
+  /**
+   * Takes back an offer that nobody has taken. The leader may return during its snapshot. Any
+   * thread.
+   */
+  void resume() throws BucketException {
+    if (heartbeat.hasYielded()) {
+      List<Long> claims = archive.claims();
+      Claim newest = claims.isEmpty() ? null : archive.claim(claims.getLast());
+      heartbeat.resume(
+          newest != null && Generation.writer(newest.getGeneration()) == heartbeat.writer);
+    }
   }
 
   /**

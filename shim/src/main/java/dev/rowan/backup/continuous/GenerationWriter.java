@@ -47,7 +47,11 @@ final class GenerationWriter {
   private volatile Archived archived;
   private volatile Pruner.Hold hold;
   private volatile boolean ended;
+  private volatile boolean doubted;
   private @Nullable Spooled spooled;
+
+  /** Of all objects that were uploaded. */
+  private long storedBytes;
 
   /**
    * What all generations of a process share.
@@ -87,7 +91,13 @@ final class GenerationWriter {
    * @param hold keeps the changes after the snapshot; this writer closes it
    * @param beganMillis before the snapshot, by the monotonic clock
    */
-  GenerationWriter(Shared shared, Generation generation, Pruner.Hold hold, long beganMillis) {
+  GenerationWriter(
+      Shared shared,
+      Generation generation,
+      Pruner.Hold hold,
+      long beganMillis,
+      long snapshotBytes) {
+    this.storedBytes = snapshotBytes;
     this.beganMillis = beganMillis;
     Ready ready = Objects.requireNonNull(generation.ready());
     Head head = Segments.decode(ready.getHead());
@@ -121,6 +131,7 @@ final class GenerationWriter {
     RevisionLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
     if (first.head().equals(before.head)) {
       shared.status.setArchivedAt(began);
+      shared.heartbeat.setNewest(before.point.name());
       holdAt(before.head);
       return;
     }
@@ -163,7 +174,9 @@ final class GenerationWriter {
       return;
     }
     shared.archive.put(segment.end.point.name(), segment.file.content());
-    shared.status.addUploaded(segment.file.channel().size());
+    long bytes = segment.file.channel().size();
+    storedBytes += bytes;
+    shared.status.addUploaded(bytes);
     shared.status.setArchivedAt(segment.began);
     archived = segment.end;
     shared.heartbeat.setNewest(segment.end.point.name());
@@ -182,7 +195,7 @@ final class GenerationWriter {
   /**
    * Lists the generation, and checks that it has all that was archived.
    *
-   * @throws ArchiveException if an object is missing
+   * @throws ArchiveException if an object is missing, or has another size
    */
   void checkStored() throws IOException {
     Chain chain = Chain.through(shared.archive, archived.point);
@@ -190,6 +203,15 @@ final class GenerationWriter {
     if (gap != null) {
       throw new ArchiveException(gap);
     }
+    if (chain.points().stream().mapToLong(Point::bytes).sum() != storedBytes) {
+      throw new ArchiveException(
+          "an object of generation " + generation.name() + " has changed its size");
+    }
+  }
+
+  /** Asks for a new generation, because this one can't be checked. It takes segments until then. */
+  void doubt() {
+    doubted = true;
   }
 
   /** Ends a generation that can't be relied on. The archive may lack every write since it began. */
@@ -205,7 +227,8 @@ final class GenerationWriter {
   boolean isFull() {
     Archived end = archived;
     Instant now = shared.clocks.now();
-    return end.point.number() >= SEGMENTS_MAX
+    return doubted
+        || end.point.number() >= SEGMENTS_MAX
         || end.bytes >= bytesMax
         || shared.clocks.since(beganMillis).compareTo(AGE_MAX) >= 0
         || !now.isBefore(generation.began().plus(AGE_MAX))

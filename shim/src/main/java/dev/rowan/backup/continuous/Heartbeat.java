@@ -19,6 +19,7 @@ final class Heartbeat {
   final long writer = new SecureRandom().nextLong();
 
   private volatile boolean holding;
+  private volatile boolean yielded;
   private volatile String newest = "";
   private long beats;
 
@@ -50,8 +51,23 @@ final class Heartbeat {
   }
 
   /** Sets whether this process has the newest claim. */
-  void setHolding(boolean holds) {
+  synchronized void setHolding(boolean holds) {
     holding = holds;
+    yielded = false;
+  }
+
+  /**
+   * Whether this process has offered the archive to the next leader, and knows of no other claim.
+   */
+  boolean hasYielded() {
+    return yielded;
+  }
+
+  /** Ends the offer, unless a new claim has done so. */
+  synchronized void resume(boolean holds) {
+    if (yielded) {
+      setHolding(holds);
+    }
   }
 
   boolean isHolding() {
@@ -63,6 +79,7 @@ final class Heartbeat {
     if (holding) {
       if (state != Pulse.State.RUNS) {
         holding = false;
+        yielded = state == Pulse.State.YIELDED;
       }
       archive.put(
           Pulse.newBuilder()

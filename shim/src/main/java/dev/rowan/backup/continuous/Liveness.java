@@ -69,6 +69,10 @@ final class Liveness {
     return Objects.requireNonNullElse(sign, "");
   }
 
+  boolean hasSeenAlive() {
+    return witnessed;
+  }
+
   /** Forgets what was seen, once this process has the archive. */
   void reset() {
     sign = null;
@@ -81,7 +85,10 @@ final class Liveness {
     sign = null;
     List<Long> claims = archive.claims();
     Claim claim = claims.isEmpty() ? null : archive.claimIfReadable(claims.getLast());
-    Pulse pulse = archive.pulse();
+    if (claim != null && asker.place != 0 && asker.place == claim.getPlace()) {
+      return Verdict.GONE;
+    }
+    Pulse pulse = pulse(archive);
     boolean pulseless = claim != null && claim.getPulseMs() == 0;
     String now = sign(archive, claims, pulse, pulseless);
     Duration period =
@@ -112,6 +119,17 @@ final class Liveness {
     return writableMillis < needed ? Verdict.SILENT : Verdict.GONE;
   }
 
+  private static @Nullable Pulse pulse(Archive archive) throws BucketException {
+    try {
+      return archive.pulse();
+    } catch (BucketException e) {
+      throw new BucketException(
+          e.getMessage()
+              + ". If only this object is unreadable and its writer has stopped, delete it",
+          e);
+    }
+  }
+
   private static String sign(
       Archive archive, List<Long> claims, @Nullable Pulse pulse, boolean pulseless)
       throws BucketException {
@@ -137,7 +155,7 @@ final class Liveness {
             && pulse.getWriter() == Generation.writer(claim.getGeneration())
             && (pulse.getState() == Pulse.State.STOPPED
                 || (pulse.getState() == Pulse.State.YIELDED && sameStore));
-    return (ended && !witnessed) || (asker.place != 0 && asker.place == claim.getPlace());
+    return ended && !witnessed;
   }
 
   private boolean isWritable(Archive archive) {

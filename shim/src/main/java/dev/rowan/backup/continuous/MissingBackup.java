@@ -2,12 +2,13 @@ package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
-import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
 import dev.rowan.store.apply.Command;
+import dev.rowan.store.apply.StoreState;
 import dev.rowan.telemetry.metrics.Registrar;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,32 +17,51 @@ public final class MissingBackup {
 
   private static final Logger log = LoggerFactory.getLogger(MissingBackup.class);
 
-  private MissingBackup() {}
+  private final Store store;
+  private final Registrar register;
+
+  /** Null until the store has had an archive. Guarded by this object. */
+  private @Nullable BackupStatus status;
+
+  private MissingBackup(Store store, Registrar register) {
+    this.store = store;
+    this.register = register;
+  }
 
   /**
-   * Called once, at the start of a server without a backup.
+   * Called once, at the start of a server without a backup. Another instance may begin one later.
    *
    * @param ended whether the operator has ended the backup. The store then forgets its archive
    */
-  public static void check(Store store, boolean ended, Registrar register) throws StartException {
-    if (store.state().backupNotes().isEmpty()) {
-      return;
-    }
-    ArchiveNote note;
-    try {
-      note = ArchiveNotes.of(store.state().backupNotes(), store.state().head().clusterId()).note();
-    } catch (LogException e) {
-      throw new StartException(String.valueOf(e.getMessage()), e);
-    }
-    if (note.getUrl().isEmpty()) {
-      return;
-    }
+  public static void watch(Store store, boolean ended, Registrar register) {
+    var missing = new MissingBackup(store, register);
     if (ended) {
-      var forget = new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build()));
+      missing.forget();
+    } else {
+      missing.check();
+      store.threads().every(Archiver.FENCE_PERIOD, missing::check);
+    }
+  }
+
+  private ArchiveNote note() {
+    StoreState state = store.state();
+    try {
+      return state.backupNotes().isEmpty()
+          ? ArchiveNote.getDefaultInstance()
+          : ArchiveNotes.of(state.backupNotes(), state.head().clusterId()).note();
+    } catch (LogException e) {
+      log.warn("the store's note of its archive is damaged", e);
+      return ArchiveNote.getDefaultInstance();
+    }
+  }
+
+  private void forget() {
+    ArchiveNote note = note();
+    if (!note.getUrl().isEmpty()) {
       var _ =
           store
               .sequencer()
-              .submit(forget)
+              .submit(new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build())))
               .whenComplete((_, thrown) -> {
                 if (thrown != null) {
                   log.warn(
@@ -49,14 +69,25 @@ public final class MissingBackup {
                       thrown);
                 }
               });
+    }
+  }
+
+  private synchronized void check() {
+    String url = note().getUrl();
+    if (url.isEmpty()) {
+      if (status != null) {
+        status.succeeded(BackupTask.WRITER);
+      }
       return;
     }
-    BackupStatus status = new BackupStatus(Clocks.SYSTEM, () -> false);
-    status.registerTasks(register);
+    if (status == null) {
+      status = new BackupStatus(Clocks.SYSTEM, () -> false);
+      status.registerTasks(register);
+    }
     status.failed(
         BackupTask.WRITER,
         new ArchiveException(
             "this store was archived to %s, and this server has no --backup-url. Set it. To end the backup, set --backup-url=off"
-                .formatted(note.getUrl())));
+                .formatted(url)));
   }
 }

@@ -3,6 +3,7 @@ package dev.rowan.backup.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.snapshot.Progress;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -206,5 +208,92 @@ final class FenceTest extends BackedUpStores {
 
     assertThat(start("a").error(BackupTask.SNAPSHOT)).isNull();
     assertThat(restored(null)).isEqualTo(archived);
+  }
+
+  @Test
+  void anUnreadablePulseDoesNotStopTheFileThatWroteIt() throws Exception {
+    Content archived = archiveSome("a");
+    Machine again = open("a");
+    again.bucket.refused = call -> call.equals("get alive");
+
+    again.tick();
+
+    assertThat(generations()).containsExactly(1L, 2L);
+    assertThat(restored(null)).isEqualTo(archived);
+  }
+
+  @Test
+  void aFullBucketDoesNotEndTheWaitForAWriterThatRan() throws Exception {
+    Machine live = start("a");
+    var restore =
+        new EmptyStoreRestore(
+            config(disk("b")),
+            () -> {
+              FaultyBucket full = new FaultyBucket(archive().bucket().open());
+              full.refused = call -> call.startsWith("put ");
+              return new Archive(full, keys, "archive");
+            },
+            clocks,
+            () -> false);
+
+    for (int i = 0; i < 12; i++) {
+      live.bucket.refused = i < 2 ? _ -> false : call -> call.startsWith("put ");
+      live.tick();
+      assertThat(restore.attempt(disk("b"))).isFalse();
+    }
+  }
+
+  @Test
+  void anUnreadableGenerationGetsItsChangesAndASuccessor() throws Exception {
+    Machine live = start("a");
+    live.bucket.refused = call -> call.matches("get 000001-.*/ready");
+    live.tick(7);
+    live.put("a", "1");
+    live.tick();
+    assertThat(restored(null)).isEqualTo(live.content());
+
+    live.tick(30);
+    assertThat(generations()).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void anUnreadableSegmentIsReportedAndHoldsUpNoDrill() throws Exception {
+    var _ = archiveSome("a");
+    Machine again = open("a");
+    again.bucket.refused = call -> call.matches("get 000001-.*/00000001-.*");
+
+    for (int i = 0; i < 5; i++) {
+      again.tick(7);
+      pass(Duration.ofHours(1));
+    }
+
+    assertThat(again.error(BackupTask.DRILL)).isNull();
+    assertThat(again.error(BackupTask.AUDIT)).contains("000001", "damaged");
+  }
+
+  @Test
+  void theLostEndOfAnOlderGenerationIsReported() throws Exception {
+    var _ = archiveSome("a");
+    Machine again = start("a");
+    Files.delete(root().resolve(segments().getLast()));
+
+    pass(Duration.ofHours(1));
+    again.tick();
+
+    assertThat(again.error(BackupTask.AUDIT)).contains("has lost its last segments");
+  }
+
+  @Test
+  void anIdleStoreReportsNoLossAfterAnExpiry() throws Exception {
+    Machine live = start("a");
+    for (int day = 0; day < 10; day++) {
+      pass(Duration.ofDays(1));
+      live.tick(2);
+    }
+
+    assertThat(generations()).doesNotContain(1L);
+    try (Archive archive = archive().open()) {
+      assertThat(archive.unfinished()).isEmpty();
+    }
   }
 }

@@ -20,6 +20,7 @@ import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
@@ -84,7 +85,7 @@ final class SimulatedBackup {
   }
 
   private void episode() throws Exception {
-    switch (random.nextInt(17)) {
+    switch (random.nextInt(19)) {
       case 0 -> restart();
       case 1 -> loseDisk();
       case 2 -> changeLeader();
@@ -99,6 +100,8 @@ final class SimulatedBackup {
       case 13 -> passDays();
       case 14 -> unmount();
       case 15 -> fillBucket();
+      case 16 -> flapLeader();
+      case 17 -> loseAnswers();
       default -> spoilReads();
     }
   }
@@ -201,6 +204,37 @@ final class SimulatedBackup {
       main().changeLeader(random.nextBoolean());
       work();
     }
+  }
+
+  /** The leader leaves and returns while it uploads a snapshot. */
+  private void flapLeader() throws Exception {
+    steps.add("the leader leaves during its snapshot");
+    restart();
+    SimulatedServer server = main();
+    server.link.refused =
+        call -> {
+          if (call.matches("put .*/snapshot")) {
+            server.leaveAndReturn();
+          }
+          return false;
+        };
+    settle();
+    server.link.repair();
+    startClone();
+  }
+
+  /** Generations become ready without their writer's knowledge, so it continues the old one. */
+  private void loseAnswers() throws Exception {
+    steps.add("no answer to ready");
+    main().link.unanswered = call -> call.matches("put .*/ready");
+    pass(Duration.ofDays(1));
+    ticks(4);
+    main().link.refused = call -> call.matches("put .*/snapshot");
+    work();
+    ticks(2);
+    promises.archivedAll();
+    tick();
+    main().link.repair();
   }
 
   private void loseDisk() throws Exception {
@@ -399,7 +433,14 @@ final class SimulatedBackup {
           default -> List.of(any(all));
         };
     steps.add("lose " + (lost.size() == 1 ? lost : lost.size() + " objects"));
-    lost.forEach(world.bucket.objects::remove);
+    if (lost.size() == 1 && lost.getFirst().matches(DATA) && random.nextBoolean()) {
+      steps.add("or rather its end");
+      world.bucket.objects.compute(
+          lost.getFirst(),
+          (_, bytes) -> Arrays.copyOf(bytes, bytes.length / 2 * random.nextInt(2)));
+    } else {
+      lost.forEach(world.bucket.objects::remove);
+    }
     promises.harm(lost);
     if (random.nextInt(3) == 0) {
       restart();
@@ -428,7 +469,12 @@ final class SimulatedBackup {
       pass(Duration.ofMinutes(31));
     }
     assertThat(main().state().getFailingList()).as("1: a drill finds damage").contains("drill");
-    ticks(2);
+    pass(Duration.ofMinutes(61));
+    pass(Duration.ofMinutes(61));
+    assertThat(
+            !world.bucket.objects.containsKey(name) || !main().state().getFailingList().isEmpty())
+        .as("1: the alert lasts as long as the damage")
+        .isTrue();
     promises.mustBeNoticed();
   }
 

@@ -124,6 +124,16 @@ final class SimulatedServer {
     }
   }
 
+  /** The pulses' thread finds that the leader of a shared store doesn't lead. */
+  void leaveAndReturn() {
+    if (world.shared) {
+      int before = leader;
+      leader = -1;
+      instances.get(before).beat();
+      leader = before;
+    }
+  }
+
   BackupState state() {
     return instances.get(leader).status().state();
   }
