@@ -22,6 +22,7 @@
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
+    <module>packaging/embedded</module>
   </modules>
 
   <!-- Every version of the build stands here. Bump one, then build with an empty local repository. -->

@@ -1,27 +1,11 @@
 package dev.rowan.embed;
 
-import com.google.common.util.concurrent.Uninterruptibles;
-import dev.rowan.base.etcd.StartException;
-import dev.rowan.server.Server;
-import dev.rowan.server.config.Flag;
-import dev.rowan.server.config.FlagValue;
-import dev.rowan.server.config.Flags;
-import dev.rowan.server.config.Options;
-import dev.rowan.server.config.ServerConfig;
-import dev.rowan.server.config.UsageException;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.net.URI;
-import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 
 /**
  * A Rowan server in this process. It logs through SLF4J, and leaves the program's logging, signals
@@ -34,30 +18,14 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class EmbeddedRowan implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedRowan.class);
+  private static final String SERVER = "dev.rowan.embed.server.ServerThread";
 
-  /** Flags that concern a process, not a server. */
-  private static final List<Flag> OF_PROCESS =
-      List.of(Flag.HELP, Flag.VERSION, Flag.LOG_LEVEL, Flag.LOG_FORMAT, Flag.LOG_OUTPUTS);
+  private final AutoCloseable server;
+  private final List<URI> clientUrls;
 
-  /**
-   * Longest wait for threads once all parts are closed. Netty and gRPC end their shared threads
-   * after a second without work, unless the program uses them too.
-   */
-  private static final Duration THREADS_END_MAX = Duration.ofSeconds(3);
-
-  /** Daemon threads that the JDK, Ratis and the database drivers start once for the whole JVM. */
-  private static final Pattern OF_JVM =
-      Pattern.compile("ForkJoinPool.*|timer\\d+|PostgreSQL-JDBC-.*|mariadb-.*");
-
-  private final ThreadGroup threads = new ThreadGroup("rowan");
-  private final CompletableFuture<List<URI>> serving = new CompletableFuture<>();
-  private final CompletableFuture<Void> stop = new CompletableFuture<>();
-  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final Thread owner;
-
-  private EmbeddedRowan(ServerConfig config) {
-    owner = Thread.ofPlatform().name("rowan-embedded").group(threads).unstarted(() -> run(config));
+  private EmbeddedRowan(Object server) {
+    this.server = (AutoCloseable) server;
+    clientUrls = ((List<?>) ((Supplier<?>) server).get()).stream().map(URI.class::cast).toList();
   }
 
   /**
@@ -70,71 +38,40 @@ public final class EmbeddedRowan implements AutoCloseable {
    * @throws IllegalStateException if the server cannot start. The message says why
    */
   public static EmbeddedRowan start(String... flags) {
-    var rowan = new EmbeddedRowan(parse(flags));
-    rowan.owner.start();
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
     try {
-      rowan.serving.get();
-      return rowan;
-    } catch (ExecutionException e) {
-      rowan.stopAndWait();
-      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      throw new IllegalStateException(cause.getMessage(), cause);
-    } catch (InterruptedException e) {
-      rowan.stopAndWait();
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while Rowan was starting", e);
+      ClassLoader libraries = Libraries.loader();
+      thread.setContextClassLoader(libraries);
+      return new EmbeddedRowan(
+          libraries
+              .loadClass(SERVER)
+              .getMethod("start", String[].class)
+              .invoke(null, (Object) flags));
+    } catch (InvocationTargetException e) {
+      throw unchecked(Objects.requireNonNullElse(e.getCause(), e));
+    } catch (ReflectiveOperationException | IOException e) {
+      throw new IllegalStateException("cannot load Rowan's libraries: " + e, e);
+    } finally {
+      thread.setContextClassLoader(before);
     }
   }
 
-  private static ServerConfig parse(String... arguments) {
-    try {
-      Flags flags = Flags.read(Flags.arguments(List.of(arguments)), Map.of());
-      for (Flag flag : OF_PROCESS) {
-        FlagValue value = flags.given(flag);
-        if (value != null) {
-          throw value.error(
-              " is for the command rowan: remove it"
-                  + (flag.group == Flag.Group.LOGGING
-                      ? ". An embedded server uses the program's SLF4J logging"
-                      : ""));
-        }
-      }
-      ServerConfig config = Options.server(flags, Map.of(), false);
-      for (Flags.Note note : flags.notes()) {
-        LOG.atWarn().addKeyValue(note.key(), note.value()).log(note.message());
-      }
-      return config;
-    } catch (UsageException e) {
-      throw new IllegalArgumentException(e.getMessage(), e);
+  private static RuntimeException unchecked(Throwable failure) {
+    if (failure instanceof Error error) {
+      throw error;
     }
-  }
-
-  private void run(ServerConfig config) {
-    try (Server server = Server.start(config, stop, this::fail)) {
-      serving.complete(server.clientUrls());
-      CompletableFuture.anyOf(stop, server.removed()).join();
-    } catch (StartException | RuntimeException | Error e) {
-      if (!serving.completeExceptionally(e)) {
-        fail(e);
-      }
-    }
-  }
-
-  private void fail(Throwable cause) {
-    if (failure.compareAndSet(null, cause)) {
-      LOG.error("the store cannot go on; the embedded server stops", cause);
-    }
-    stop.complete(null);
+    return failure instanceof RuntimeException own ? own : new IllegalStateException(failure);
   }
 
   /** The first of {@link #clientUrls}. */
   public URI clientUrl() {
-    return clientUrls().getFirst();
+    return clientUrls.getFirst();
   }
 
   /** The URLs at which clients are served, with the ports that were bound. */
   public List<URI> clientUrls() {
-    return serving.join();
+    return clientUrls;
   }
 
   /**
@@ -145,30 +82,10 @@ public final class EmbeddedRowan implements AutoCloseable {
    */
   @Override
   public void close() {
-    stopAndWait();
-    Throwable cause = failure.getAndSet(null);
-    if (cause != null) {
-      throw new IllegalStateException("Rowan's store failed: " + cause.getMessage(), cause);
+    try {
+      server.close();
+    } catch (Exception e) {
+      throw unchecked(e);
     }
-  }
-
-  private void stopAndWait() {
-    stop.complete(null);
-    Uninterruptibles.joinUninterruptibly(owner);
-    long end = System.nanoTime() + THREADS_END_MAX.toNanos();
-    for (Thread left = anyThread();
-        left != null && end - System.nanoTime() > 0;
-        left = anyThread()) {
-      Uninterruptibles.joinUninterruptibly(left, Duration.ofNanos(end - System.nanoTime()));
-    }
-  }
-
-  private @Nullable Thread anyThread() {
-    Thread[] live = new Thread[2 * threads.activeCount() + 1];
-    int count = threads.enumerate(live);
-    return Arrays.stream(live, 0, count)
-        .filter(thread -> !OF_JVM.matcher(thread.getName()).matches())
-        .findAny()
-        .orElse(null);
   }
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -39,6 +40,9 @@ public final class RowanExtension
    */
   private record Running(EmbeddedRowan rowan, Path folder, String scope) {}
 
+  /** Whether a test has stopped the server. Guarded by this object. */
+  private boolean stopped;
+
   /**
    * Configures the server.
    *
@@ -49,47 +53,80 @@ public final class RowanExtension
     this.flags = List.of(flags);
   }
 
-  /** The URL at which clients are served. */
+  /** The URL at which clients are served. It stays the same after {@link #stop}. */
   public URI clientUrl() {
+    return running().rowan.clientUrl();
+  }
+
+  /** Stops the server and keeps its store, for example to test how a client reconnects. */
+  public synchronized void stop() {
+    EmbeddedRowan rowan = running().rowan;
+    stopped = true;
+    rowan.close();
+  }
+
+  /** Starts a stopped server on its ports again. The next test would do that too. */
+  public synchronized void start() {
+    Running before = running();
+    if (stopped) {
+      List<String> all = flags(before.folder);
+      all.add(
+          "--listen-client-urls="
+              + before.rowan.clientUrls().stream()
+                  .map(URI::toString)
+                  .collect(Collectors.joining(",")));
+      running =
+          new Running(EmbeddedRowan.start(all.toArray(String[]::new)), before.folder, before.scope);
+      stopped = false;
+    }
+  }
+
+  private Running running() {
     Running now = running;
     if (now == null) {
       throw new IllegalStateException(
           "Rowan is not running: put @RegisterExtension on the field, and call this in a test");
     }
-    return now.rowan.clientUrl();
+    return now;
   }
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    start(context);
+    begin(context);
   }
 
   @Override
   public void beforeEach(ExtensionContext context) throws IOException {
-    start(context);
+    begin(context);
   }
 
   @Override
   public void afterEach(ExtensionContext context) throws IOException {
-    stop(context);
+    end(context);
   }
 
   @Override
   public void afterAll(ExtensionContext context) throws IOException {
-    stop(context);
+    end(context);
   }
 
-  private synchronized void start(ExtensionContext context) throws IOException {
-    if (running != null) {
-      return;
-    }
-    Path folder = Files.createTempDirectory("rowan");
+  private List<String> flags(Path folder) {
     List<String> all = new ArrayList<>(List.of("--listen-client-urls=http://127.0.0.1:0"));
     if (flags.stream().noneMatch(LOCATION.asMatchPredicate())) {
       all.addAll(List.of("--data-dir=" + folder, "--unsafe-no-fsync"));
     }
     // The last value of a flag counts.
     all.addAll(flags);
+    return all;
+  }
+
+  private synchronized void begin(ExtensionContext context) throws IOException {
+    if (running != null) {
+      start();
+      return;
+    }
+    Path folder = Files.createTempDirectory("rowan");
+    List<String> all = flags(folder);
     try {
       running =
           new Running(
@@ -100,10 +137,11 @@ public final class RowanExtension
     }
   }
 
-  private synchronized void stop(ExtensionContext context) throws IOException {
+  private synchronized void end(ExtensionContext context) throws IOException {
     Running now = running;
     if (now != null && now.scope.equals(context.getUniqueId())) {
       running = null;
+      stopped = false;
       try {
         now.rowan.close();
       } finally {

@@ -1,7 +1,6 @@
 package dev.rowan.net.tls;
 
 import dev.rowan.net.tls.GoRules.Purpose;
-import dev.rowan.pem.LenientCertificates;
 import dev.rowan.pem.PemFiles;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -50,7 +49,7 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
    */
   AllowedCertificates(String peer, TlsConfig.Clients allowed, List<String> commonNames, Place place)
       throws IOException, GeneralSecurityException {
-    LenientCertificates.install();
+
     this.peer = peer;
     this.authorities = new Authorities(allowed.trustedCaFile());
     this.revoked = revoked(allowed.crlFile());

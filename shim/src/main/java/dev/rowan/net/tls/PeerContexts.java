@@ -2,7 +2,6 @@ package dev.rowan.net.tls;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.net.tls.GoRules.Purpose;
-import dev.rowan.pem.LenientCertificates;
 import dev.rowan.pem.PemFiles;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
@@ -121,7 +120,7 @@ public final class PeerContexts implements PeerTls {
             // AllowedCertificates compares the names.
             .endpointIdentificationAlgorithm("");
     if (members == null) {
-      LenientCertificates.install();
+
       builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
     } else {
       builder.trustManager(members);

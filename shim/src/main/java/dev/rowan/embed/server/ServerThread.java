@@ -1,0 +1,153 @@
+package dev.rowan.embed.server;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.server.Server;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.Flags;
+import dev.rowan.server.config.Options;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.config.UsageException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the server of an EmbeddedRowan on a thread of its own. That class may have another class
+ * loader, so it knows only these interfaces of the JDK. Not for other programs. Any thread.
+ */
+public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger("dev.rowan.embed.EmbeddedRowan");
+
+  /** Flags that concern a process, not a server. */
+  private static final List<Flag> OF_PROCESS =
+      List.of(Flag.HELP, Flag.VERSION, Flag.LOG_LEVEL, Flag.LOG_FORMAT, Flag.LOG_OUTPUTS);
+
+  /**
+   * Longest wait for threads once all parts are closed. Netty and gRPC end their shared threads
+   * after a second without work, unless the program uses them too.
+   */
+  private static final Duration THREADS_END_MAX = Duration.ofSeconds(3);
+
+  /** Daemon threads that the JDK, Ratis and the database drivers start once for the whole JVM. */
+  private static final Pattern OF_JVM =
+      Pattern.compile("ForkJoinPool.*|timer\\d+|PostgreSQL-JDBC-.*|mariadb-.*");
+
+  private final ThreadGroup threads = new ThreadGroup("rowan");
+  private final CompletableFuture<List<URI>> serving = new CompletableFuture<>();
+  private final CompletableFuture<Void> stop = new CompletableFuture<>();
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final Thread owner;
+
+  private ServerThread(ServerConfig config) {
+    owner = Thread.ofPlatform().name("rowan-embedded").group(threads).unstarted(() -> run(config));
+    // Libraries find their plugins through it, and further threads inherit it.
+    owner.setContextClassLoader(ServerThread.class.getClassLoader());
+  }
+
+  /** Starts a server, and returns when it serves. */
+  public static ServerThread start(String... flags) {
+    var rowan = new ServerThread(parse(flags));
+    rowan.owner.start();
+    try {
+      rowan.serving.get();
+      return rowan;
+    } catch (ExecutionException e) {
+      rowan.stopAndWait();
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      throw new IllegalStateException(cause.getMessage(), cause);
+    } catch (InterruptedException e) {
+      rowan.stopAndWait();
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while Rowan was starting", e);
+    }
+  }
+
+  private static ServerConfig parse(String... arguments) {
+    try {
+      Flags flags = Flags.read(Flags.arguments(List.of(arguments)), Map.of());
+      for (Flag flag : OF_PROCESS) {
+        FlagValue value = flags.given(flag);
+        if (value != null) {
+          throw value.error(
+              " is for the command rowan: remove it"
+                  + (flag.group == Flag.Group.LOGGING
+                      ? ". An embedded server uses the program's SLF4J logging"
+                      : ""));
+        }
+      }
+      ServerConfig config = Options.server(flags, Map.of(), false);
+      for (Flags.Note note : flags.notes()) {
+        LOG.atWarn().addKeyValue(note.key(), note.value()).log(note.message());
+      }
+      return config;
+    } catch (UsageException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+  }
+
+  private void run(ServerConfig config) {
+    try (Server server = Server.start(config, stop, this::fail)) {
+      serving.complete(server.clientUrls());
+      CompletableFuture.anyOf(stop, server.removed()).join();
+    } catch (StartException | RuntimeException | Error e) {
+      if (!serving.completeExceptionally(e)) {
+        fail(e);
+      }
+    }
+  }
+
+  private void fail(Throwable cause) {
+    if (failure.compareAndSet(null, cause)) {
+      LOG.error("the store cannot go on; the embedded server stops", cause);
+    }
+    stop.complete(null);
+  }
+
+  /** The URLs at which clients are served. */
+  @Override
+  public List<URI> get() {
+    return serving.join();
+  }
+
+  @Override
+  public void close() {
+    stopAndWait();
+    Throwable cause = failure.getAndSet(null);
+    if (cause != null) {
+      throw new IllegalStateException("Rowan's store failed: " + cause.getMessage(), cause);
+    }
+  }
+
+  private void stopAndWait() {
+    stop.complete(null);
+    Uninterruptibles.joinUninterruptibly(owner);
+    long end = System.nanoTime() + THREADS_END_MAX.toNanos();
+    for (Thread left = anyThread();
+        left != null && end - System.nanoTime() > 0;
+        left = anyThread()) {
+      Uninterruptibles.joinUninterruptibly(left, Duration.ofNanos(end - System.nanoTime()));
+    }
+  }
+
+  private @Nullable Thread anyThread() {
+    Thread[] live = new Thread[2 * threads.activeCount() + 1];
+    int count = threads.enumerate(live);
+    return Arrays.stream(live, 0, count)
+        .filter(thread -> !OF_JVM.matcher(thread.getName()).matches())
+        .findAny()
+        .orElse(null);
+  }
+}
