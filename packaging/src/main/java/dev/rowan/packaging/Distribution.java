@@ -59,7 +59,8 @@ record Distribution(Path folder) {
   private void manual(Inputs inputs) throws IOException, InterruptedException {
     String java = folder.resolve("runtime/bin/java").toString();
     String help =
-        Command.run(folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "--help"));
+        Command.run(
+            folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "help", "flags"));
     String date = inputs.time().atZone(ZoneOffset.UTC).toLocalDate().toString();
     Path pages = Files.createDirectories(folder.resolve("share/man/man1"));
     Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));

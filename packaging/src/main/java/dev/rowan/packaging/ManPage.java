@@ -1,6 +1,6 @@
 package dev.rowan.packaging;
 
-/** Converts the output of {@code rowan --help} into the manual page rowan(1). */
+/** Converts the output of {@code rowan help flags} into the manual page rowan(1). */
 final class ManPage {
   private ManPage() {}
 
@@ -34,7 +34,7 @@ final class ManPage {
   private static void append(StringBuilder page, String line) {
     if (line.startsWith("      ")) {
       page.append(text(line.strip())).append('\n');
-    } else if (line.startsWith("  -")) {
+    } else if (line.startsWith("  ")) {
       page.append(".TP\n.B ").append(text(line.strip())).append('\n');
     } else if (line.endsWith(":")) {
       page.append(".SH ").append(text(line.substring(0, line.length() - 1))).append('\n');

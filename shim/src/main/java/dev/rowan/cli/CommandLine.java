@@ -4,13 +4,20 @@ import dev.rowan.base.etcd.Version;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.Options;
+import dev.rowan.server.config.Spelling;
 import dev.rowan.server.config.UsageException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Parses the command line: a command with its arguments, or the server's flags. */
 public final class CommandLine {
   private static final String ETCD = "etcd";
+  private static final String HELP = "help";
+
+  /** Two swapped letters are two mistakes. */
+  private static final int MISTAKES_MAX = 2;
 
   private CommandLine() {}
 
@@ -27,7 +34,45 @@ public final class CommandLine {
     if (command != null) {
       return command.parser.parse(rest, env, terminal);
     }
-    return server(first.equals(ETCD) ? rest : args, env, terminal);
+    if (first.equals(HELP)) {
+      return help(rest, env);
+    }
+    if (first.equals(ETCD)) {
+      // Scripts search the help of etcd for a flag.
+      Invocation server = server(rest, env, terminal);
+      return server instanceof Invocation.Print(String text) && text.equals(Help.overview())
+          ? new Invocation.Print(Help.flags())
+          : server;
+    }
+    if (first.matches("[a-z]+")) {
+      throw unknownCommand(first);
+    }
+    return server(args, env, terminal);
+  }
+
+  private static Invocation help(List<String> topics, Map<String, String> env)
+      throws UsageException {
+    if (topics.isEmpty() || topics.getFirst().startsWith("-")) {
+      return new Invocation.Print(Help.overview());
+    }
+    if (topics.getFirst().equals("flags")) {
+      return new Invocation.Print(Help.flags());
+    }
+    Subcommand command = Subcommand.named(topics.getFirst());
+    if (command == null) {
+      throw unknownCommand(topics.getFirst());
+    }
+    return command.parser.parse(List.of("--help"), env, false);
+  }
+
+  private static UsageException unknownCommand(String word) {
+    List<String> known = new ArrayList<>(List.of(HELP, "--version"));
+    Stream.of(Subcommand.values()).forEach(command -> known.add(command.toString()));
+    String meant = Spelling.closest(word, known, MISTAKES_MAX);
+    return new UsageException(
+        "unknown command "
+            + UsageException.quoted(word)
+            + (meant == null ? "" : "; did you mean rowan " + meant + "?"));
   }
 
   private static Invocation server(List<String> args, Map<String, String> env, boolean terminal)
@@ -46,7 +91,7 @@ public final class CommandLine {
   static Invocation server(Flags flags, Map<String, String> connection, boolean terminal)
       throws UsageException {
     if (flags.get(Flag.HELP).bool()) {
-      return new Invocation.Print(Help.text());
+      return new Invocation.Print(Help.overview());
     }
     if (flags.get(Flag.VERSION).bool()) {
       return new Invocation.Print(Version.text());
@@ -63,9 +108,14 @@ public final class CommandLine {
     return first.matches("/.*/(etcd|kine)") ? first.substring(first.lastIndexOf('/') + 1) : first;
   }
 
-  /** The command line that prints help for these arguments. */
-  public static String helpCommand(List<String> args) {
-    Subcommand command = Subcommand.named(firstWord(args));
-    return command == null ? "rowan --help" : "rowan " + command + " --help";
+  /** Says where the help for these arguments is. */
+  static String helpHint(List<String> args) {
+    String first = firstWord(args);
+    if (Subcommand.named(first) != null) {
+      return "rowan " + first + " --help lists the flags";
+    }
+    return first.matches("[a-z]+") && !first.equals(ETCD)
+        ? "rowan --help lists the commands"
+        : "rowan help flags lists the flags";
   }
 }

@@ -2,23 +2,43 @@ package dev.rowan.cli;
 
 import dev.rowan.server.config.Flag;
 
-/** Makes the text of {@code --help} from {@link Flag}. */
+/** Makes the texts of {@code rowan help}. */
 final class Help {
+  private static final String USAGE =
+      """
+      Usage: rowan [flags]
+             rowan COMMAND [flags]
+
+      Serves the etcd v3 API from a SQLite file, a SQL database or a quorum. Without flags, it
+      serves http://127.0.0.1:2379, and keeps its data in default.rowan.
+      """;
+
   private Help() {}
 
-  static String text() {
-    var text = new StringBuilder();
-    text.append("Usage: rowan [flags]\n");
+  /** Fits a screen. */
+  static String overview() {
+    var text = new StringBuilder(USAGE).append('\n');
     for (Subcommand command : Subcommand.values()) {
-      String usage = command + " " + command.usage;
-      text.append("       rowan %-29s (rowan %s --help)\n".formatted(usage, command));
+      text.append("  %-21s %s\n".formatted(command + " " + command.usage, command.summary));
     }
-    text.append('\n');
-    text.append("Serves the etcd v3 API from a SQLite file, a SQL database or a quorum.\n");
+    return text.append(
+            """
+
+            rowan help flags lists the server's flags, such as --endpoint, --history-retention and
+            --backup-url. rowan help COMMAND lists those of a command.
+            """)
+        .toString();
+  }
+
+  /** The commands, and all flags of the server. */
+  static String flags() {
+    var text = new StringBuilder(USAGE);
     text.append(
-        "With restore, import, export or copy it moves a store instead, and with history,\n");
-    text.append("show or deleted it prints what a store held. With backup it reads an archive.\n");
-    text.append("Each flag can also be set as a variable: --data-dir as ETCD_DATA_DIR.\n");
+        "Each flag can also be set as a variable: --data-dir as ETCD_DATA_DIR.\n\nCommands:\n");
+    for (Subcommand command : Subcommand.values()) {
+      text.append(
+          "  %s\n      %s\n".formatted((command + " " + command.usage).strip(), command.summary));
+    }
     for (Flag.Group group : Flag.Group.values()) {
       text.append('\n').append(group.title).append(":\n");
       for (Flag flag : Flag.values()) {

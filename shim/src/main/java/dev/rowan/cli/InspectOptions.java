@@ -208,6 +208,11 @@ final class InspectOptions {
             command + ": --" + flag + " is for a running server, not for a database");
       }
     }
+    FlagValue endpoint = given.flags().get(Flag.ENDPOINT.key());
+    if (endpoint != null && endpoint.text().matches("https?://.*")) {
+      throw new UsageException(
+          command + ": --endpoint names a database. For a running server, use --endpoints");
+    }
     return new Store.InDatabase(Options.endpoint(Flags.some(DATABASE, given, env)));
   }
 

@@ -7,6 +7,7 @@ import dev.rowan.cli.inspect.Inspector;
 import dev.rowan.cli.inspect.RemoteConsole;
 import dev.rowan.cli.inspect.StandardOutput;
 import dev.rowan.cli.inspect.Undelete;
+import dev.rowan.pem.LenientCertificates;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.telemetry.logging.InitialLogging;
 import java.io.IOException;
@@ -43,6 +44,7 @@ public final class Main {
 
   public static void main(String[] args) {
     InitialLogging.claim();
+    LenientCertificates.install();
     System.getProperties().putIfAbsent(ADDRESS_SECONDS, "5");
     String sqlite = System.getProperty(SQLITE_LIBRARY);
     if (sqlite != null) {
@@ -58,7 +60,7 @@ public final class Main {
       request = CommandLine.parse(args, env, Boolean.getBoolean(TERMINAL));
     } catch (UsageException e) {
       err.println("rowan: " + e.getMessage());
-      err.println(CommandLine.helpCommand(args) + " lists the flags");
+      err.println(CommandLine.helpHint(args));
       return EXIT_USAGE;
     }
     ProgressBar progress = new ProgressBar(err, Boolean.getBoolean(TERMINAL));

@@ -1,7 +1,7 @@
 package dev.rowan.server.config;
 
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,34 +58,8 @@ final class FlagNames {
 
   /** The supported flag whose name differs in a few letters. */
   static @Nullable Flag meant(String key) {
-    return Stream.of(Flag.values())
-        .filter(Flag::isServed)
-        .filter(flag -> Math.abs(flag.key().length() - key.length()) <= mistakesMax(key))
-        .filter(flag -> lettersOff(flag.key(), key) <= mistakesMax(key))
-        .min(Comparator.comparingInt(flag -> lettersOff(flag.key(), key)))
-        .orElse(null);
-  }
-
-  private static int mistakesMax(String key) {
-    return key.length() / LETTERS_PER_MISTAKE;
-  }
-
-  /** Levenshtein distance. */
-  private static int lettersOff(String from, String to) {
-    int[] above = new int[to.length() + 1];
-    for (int column = 0; column < above.length; column++) {
-      above[column] = column;
-    }
-    for (int row = 1; row <= from.length(); row++) {
-      int[] here = new int[above.length];
-      here[0] = row;
-      for (int column = 1; column < here.length; column++) {
-        int replaced = from.charAt(row - 1) == to.charAt(column - 1) ? 0 : 1;
-        int changed = Math.min(above[column], here[column - 1]) + 1;
-        here[column] = Math.min(changed, above[column - 1] + replaced);
-      }
-      above = here;
-    }
-    return above[to.length()];
+    List<String> served = Stream.of(Flag.values()).filter(Flag::isServed).map(Flag::key).toList();
+    String meant = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);
+    return meant == null ? null : find(meant);
   }
 }

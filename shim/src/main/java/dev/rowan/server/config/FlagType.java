@@ -31,10 +31,14 @@ public enum FlagType {
   WHOLE("number", "0 or a number above 0", 0, Long.MAX_VALUE),
   YEARS("years", "a number of years from 1 to 1000", 1, 1000),
   /** The length of a message must fit into an int, with 512 KiB for gRPC's overhead. */
-  BYTES("bytes", "a number of bytes from 1 to 2146959359", 1, Integer.MAX_VALUE - 512L * 1024),
+  BYTES(
+      "bytes",
+      "a number of bytes from 1 to 2146959359, or a size like 2MiB",
+      1,
+      Integer.MAX_VALUE - 512L * 1024),
   QUOTA(
       "bytes",
-      "a number of bytes, 0 for 2 GiB, or a negative number for no limit",
+      "a number of bytes, 0 for 2 GiB, a negative number for no limit, or a size like 8GiB",
       Long.MIN_VALUE,
       Long.MAX_VALUE),
   BOOL("", "true or false"),
@@ -71,6 +75,10 @@ public enum FlagType {
     this.expected = expected;
     this.min = min;
     this.max = max;
+  }
+
+  boolean isSize() {
+    return this == BYTES || this == QUOTA;
   }
 
   boolean isNumber() {

@@ -1,10 +1,13 @@
 package dev.rowan.server.config;
 
+import java.math.BigDecimal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param label the flag's name for errors and the log, with the variable or file that set it
  */
 public record FlagValue(FlagType type, String text, String label) {
+  /** Such as 8GiB, or 1.5Gi as in Kubernetes. GB is ambiguous. */
+  private static final Pattern SIZE =
+      Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?([KMGT])iB?");
 
   /** An error that begins with the flag's name. */
   public UsageException error(String rest) {
@@ -39,14 +45,24 @@ public record FlagValue(FlagType type, String text, String label) {
 
   public long number() throws UsageException {
     try {
-      long number = Long.parseLong(text);
+      long number = type.isSize() ? size(text) : Long.parseLong(text);
       if (number >= type.min && number <= type.max) {
         return number;
       }
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException | ArithmeticException e) {
       // Rejected below, like a number out of range.
     }
     throw malformed();
+  }
+
+  private static long size(String text) {
+    Matcher size = SIZE.matcher(text);
+    return size.matches()
+        ? new BigDecimal(size.group(1))
+            .multiply(BigDecimal.valueOf(1024).pow(1 + "KMGT".indexOf(size.group(2))))
+            .toBigInteger()
+            .longValueExact()
+        : Long.parseLong(text);
   }
 
   /** As {@link #number}, but at most the largest int. */

@@ -117,7 +117,13 @@ class OptionsTest {
         "--foo | unknown flag --foo",
         "-foo=1 | unknown flag --foo",
         "--data-dirs=x | unknown flag --data-dirs; did you mean --data-dir?",
-        "start | \"start\" is not a flag",
+        "start | unknown command \"start\"",
+        "delted | unknown command \"delted\"; did you mean rowan deleted?",
+        "version | unknown command \"version\"; did you mean rowan --version?",
+        "help hisotry | unknown command \"hisotry\"; did you mean rowan history?",
+        "--name=a start | \"start\" is not a flag",
+        "--quota-backend-bytes=9999999999TiB | --quota-backend-bytes: \"9999999999TiB\" is not a number",
+        "deleted --endpoint=http://a:2379 | deleted: --endpoint names a database. For a running server, use --endpoints",
         "-- | \"--\" is not a flag",
         "--=x | unknown flag --",
         "--help=maybe | --help: \"maybe\" is not true or false",
@@ -356,7 +362,25 @@ class OptionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"--help", "-h", "-help"})
+  @ValueSource(strings = {"--help", "-h", "-help", "help"})
+  void helpFitsAScreen(String line) throws UsageException {
+    String help = ((Invocation.Print) parse(line, Map.of(), false)).text();
+
+    assertThat(help.lines()).hasSizeLessThan(24).allMatch(each -> each.length() <= 90);
+    assertThat(help).contains("undelete", "console", "rowan help flags");
+    assertThat(parse("help undelete", Map.of(), false))
+        .isEqualTo(parse("undelete --help", Map.of(), false));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"8GiB", "8Gi", "8192MiB", "0.0078125TiB"})
+  void aSizeMayHaveAUnit(String size) throws UsageException {
+    assertThat(serve("--quota-backend-bytes=" + size).config().store())
+        .isEqualTo(serve("--quota-backend-bytes=8589934592").config().store());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"help flags", "etcd --help"})
   void helpMentionsEveryServedFlag(String line) throws UsageException {
     String help = ((Invocation.Print) parse(line, Map.of(), false)).text();
 
