@@ -60,6 +60,13 @@ func main() {
 	if *checks {
 		return
 	}
+	if *barsOf != "" {
+		if err := barsFile(*barsOf, *out); err != nil {
+			fmt.Fprintln(os.Stderr, "bench:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	if *redraw != "" {
 		if err := plotFiles(strings.Split(*redraw, ","), *out); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)

@@ -34,17 +34,22 @@ var panels = []panel{
 	{"longest answer to an update, ms", true, func(m moment) float64 { return m.Updates.MaxMs }},
 }
 
-// plot draws what was measured over time as SVG, with colours for light and dark pages.
-func plot(histories []*history) string {
-	var b strings.Builder
-	height := panelTop + len(panels)*(panelHeight+panelGap)
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
+// beginSVG writes the start of a picture, with colours for light and dark pages.
+func beginSVG(b *strings.Builder, height int) {
+	fmt.Fprintf(b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
 <style>
 .paper { fill: #ffffff } text { fill: #1f2328 } .grid { stroke: #d1d9e0 } .line { fill: none; stroke-width: 1.8; stroke-linejoin: round }
 @media (prefers-color-scheme: dark) { .paper { fill: #0d1117 } text { fill: #e6edf3 } .grid { stroke: #3d444d } }
 </style>
 <rect class="paper" width="100%%" height="100%%"/>
 `, plotWidth, height)
+}
+
+// plot draws what was measured over time.
+func plot(histories []*history) string {
+	var b strings.Builder
+	height := panelTop + len(panels)*(panelHeight+panelGap)
+	beginSVG(&b, height)
 	x := plotLeft
 	for i, h := range histories {
 		fmt.Fprintf(&b, `<path class="line" stroke="%s" d="M%d 16h22"/><text x="%d" y="20">%s</text>`+"\n", lineColors[i], x, x+28, h.name)

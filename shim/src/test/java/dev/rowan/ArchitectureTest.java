@@ -81,7 +81,7 @@ class ArchitectureTest {
         .check(ROWAN.that(not(resideInAPackage("dev.rowan.migrations.."))));
   }
 
-  /** Of two groups, the one that docs/ARCHITECTURE.md lists first may use the other. */
+  /** Of two groups, the one that docs/dev/ARCHITECTURE.md lists first may use the other. */
   @Test
   void eachGroupUsesOnlyThoseBelowIt() throws IOException {
     List<String> groups = listed("Groups");
@@ -263,8 +263,8 @@ class ArchitectureTest {
   }
 
   /**
-   * These packages run on threads that may block; docs/threads.md lists the threads. Event loops
-   * run the other ones.
+   * These packages run on threads that may block; docs/dev/threads.md lists the threads. Event
+   * loops run the other ones.
    */
   @Test
   void theLogIsAskedOnlyWhereBlockingIsAllowed() {
@@ -369,7 +369,7 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** Those of docs/threads.md; the warm-up isn't part of a server. */
+  /** Those of docs/dev/threads.md; the warm-up isn't part of a server. */
   @Test
   void threadsAreMadeInFewPlaces() {
     noClasses()

@@ -37,7 +37,7 @@ class DocsTest {
   private static final Pattern PACKAGE =
       Pattern.compile("(?:\\browan[-:]|appVersion: )(\\d+\\.\\d+\\.\\d+(?:-[A-Z]+)?)");
 
-  /** A rule of docs/contract.md, such as KV-55. Licences and algorithms have similar names. */
+  /** A rule of docs/dev/contract.md, such as KV-55. Licences and algorithms have similar names. */
   private static final Pattern RULE =
       Pattern.compile("\\b(?!BSD|GPL|SHA|UTF)([A-Z]{1,3}-[0-9]{1,2})\\b");
 
@@ -154,7 +154,7 @@ class DocsTest {
     for (Path source : Sources.main()) {
       classes.put(Sources.simpleName(source), Sources.qualifiedName(source));
     }
-    List<List<String>> rows = Documents.table(Documents.CONFIGURATION, "Fixed limits");
+    List<List<String>> rows = Documents.table(Documents.DEV.resolve("limits.md"), "Fixed limits");
     assertThat(rows).isNotEmpty();
     for (List<String> row : rows) {
       String[] constant = Documents.plain(row.getLast()).split("\\.", 2);
@@ -224,7 +224,7 @@ class DocsTest {
   @Test
   void fieldsThatAreNotServedExist() throws IOException {
     Map<String, List<String>> messages = Wire.read().messages();
-    List<List<String>> rows = Documents.table(Documents.COMPATIBILITY, "API");
+    List<List<String>> rows = Documents.table(Documents.DEV.resolve("differences.md"), "API");
 
     assertThat(rows).isNotEmpty();
     for (List<String> row : rows) {
@@ -248,7 +248,7 @@ class DocsTest {
     }
 
     assertThat(rules).hasSizeGreaterThan(100).doesNotHaveDuplicates();
-    assertThat(missing).as("cited rules that docs/contract.md lacks").isEmpty();
+    assertThat(missing).as("cited rules that docs/dev/contract.md lacks").isEmpty();
   }
 
   @Test

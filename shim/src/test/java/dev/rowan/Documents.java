@@ -16,12 +16,13 @@ public final class Documents {
   static final Path README = Sources.ROOT.resolve("README.md");
   static final Path CHANGELOG = Sources.ROOT.resolve("CHANGELOG.md");
   static final Path FOLDER = Sources.ROOT.resolve("docs");
-  static final Path ARCHITECTURE = FOLDER.resolve("ARCHITECTURE.md");
-  static final Path THREADS = FOLDER.resolve("threads.md");
+  static final Path DEV = FOLDER.resolve("dev");
+  static final Path ARCHITECTURE = DEV.resolve("ARCHITECTURE.md");
+  static final Path THREADS = DEV.resolve("threads.md");
   public static final Path CONFIGURATION = FOLDER.resolve("configuration.md");
-  static final Path COMPATIBILITY = FOLDER.resolve("compatibility.md");
-  static final Path CONTRACT = FOLDER.resolve("contract.md");
-  static final Path DECISIONS = FOLDER.resolve("decisions");
+
+  static final Path CONTRACT = DEV.resolve("contract.md");
+  static final Path DECISIONS = DEV.resolve("decisions");
 
   private static final Pattern FENCED = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");

@@ -103,7 +103,7 @@ final class SuitesTest {
                 .getFirst()
                 .split(" ", -1))
         .containsExactlyInAnyOrderElementsOf(areas);
-    assertThat(Documents.table(Documents.FOLDER.resolve("contributing.md"), "The long suite"))
+    assertThat(Documents.table(Documents.DEV.resolve("contributing.md"), "The long suite"))
         .map(row -> Documents.plain(row.getFirst()))
         .containsExactlyInAnyOrderElementsOf(areas);
   }

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Clients
 class MetricsIT {
-  private static final Path PAGE = Path.of("../docs/metrics.md");
+  private static final Path PAGE = Path.of("../docs/dev/etcd-metrics.md");
   private static final Pattern LEFT_OUT = Pattern.compile("\\| (`.+`) \\| (.*) \\|");
   private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"([^\"]*)\"");
 

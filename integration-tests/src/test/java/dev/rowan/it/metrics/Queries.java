@@ -24,6 +24,7 @@ final class Queries {
 
   private static final Path TROUBLESHOOTING = Path.of("../docs/troubleshooting.md");
   private static final Path METRICS = Path.of("../docs/metrics.md");
+  private static final Path OF_ETCD = Path.of("../docs/dev/etcd-metrics.md");
 
   /** Those that Prometheus gives to whatever it scrapes. */
   private static final Set<String> OF_TARGETS = Set.of("job", "instance");
@@ -168,7 +169,8 @@ final class Queries {
 
   /** The metrics that the pages for operators name, without those that are left out. */
   static Set<String> named() throws IOException {
-    String metrics = Files.readString(METRICS).split("## Left out", 2)[0];
+    String metrics =
+        Files.readString(METRICS) + Files.readString(OF_ETCD).split("## Left out", 2)[0];
     Set<String> named = new TreeSet<>();
     CODE.matcher(Files.readString(TROUBLESHOOTING) + metrics)
         .results()

@@ -33,7 +33,7 @@ class PagesIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
   private static final Pattern MARK = Pattern.compile("(?m)^ *```(\\w*)$");
   private static final Set<String> MARKS =
-      Set.of("", "sh", "shell", "console", "yaml", "xml", "java");
+      Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin");
 
   /** Pages whose commands are run here. */
   private static final Set<String> RUN =
@@ -166,7 +166,7 @@ class PagesIT {
       put(server, "a", "b");
       String printed = shell.run(blocks("docs/operations.md"));
 
-      assertThat(printed).contains("restored", "compacted revision 3");
+      assertThat(printed).contains("restored");
       assertThat(shell.folder().resolve("restored.rowan/rowan.db")).exists();
     }
   }

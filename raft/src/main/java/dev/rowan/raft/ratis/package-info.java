@@ -1,4 +1,4 @@
-/** The adapter to Apache Ratis, with the guards that docs/ratis.md explains. */
+/** The adapter to Apache Ratis, with the guards that docs/dev/ratis.md explains. */
 @NullMarked
 package dev.rowan.raft.ratis;
 

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /**
  * The errors of etcd's API. Clients recognise them by their text, so text and code are exactly
- * etcd's (docs/contract.md, "Table of errors").
+ * etcd's (docs/dev/contract.md, "Table of errors").
  */
 // Status and the exception have no setters; their classes only lack the annotation.
 @SuppressWarnings("ImmutableEnumChecker")
