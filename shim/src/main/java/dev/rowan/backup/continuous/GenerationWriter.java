@@ -36,12 +36,15 @@ final class GenerationWriter {
 
   private static final int SEGMENTS_MAX = 10_000;
 
-  /** Segments may weigh as much as the snapshot, and at least this. */
+  /**
+   * Segments may weigh as much as the store does now, and at least this. A store that only grows
+   * needs no new snapshot, which would be no smaller.
+   */
   private static final long BYTES_MIN = 256L << 20;
 
   private final Shared shared;
   private final Generation generation;
-  private final long bytesMax;
+
   private final long beganMillis;
 
   private volatile Archived archived;
@@ -103,7 +106,7 @@ final class GenerationWriter {
     Head head = Segments.decode(ready.getHead());
     this.shared = shared;
     this.generation = generation;
-    this.bytesMax = Math.max(BYTES_MIN, ready.getBytes());
+
     this.archived =
         new Archived(new Point(generation, 0, head.revision(), generation.began(), 0), head, 0);
     this.hold = hold;
@@ -229,7 +232,7 @@ final class GenerationWriter {
     Instant now = shared.clocks.now();
     return doubted
         || end.point.number() >= SEGMENTS_MAX
-        || end.bytes >= bytesMax
+        || end.bytes >= Math.max(BYTES_MIN, shared.store.maintenance().size().bytesInUse())
         || shared.clocks.since(beganMillis).compareTo(AGE_MAX) >= 0
         || !now.isBefore(generation.began().plus(AGE_MAX))
         || now.plus(Point.SKEW_MAX).isBefore(end.point.time());
