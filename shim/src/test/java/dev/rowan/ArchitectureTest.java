@@ -23,7 +23,7 @@ import dev.rowan.cli.Main;
 import dev.rowan.cli.Systemd;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.embed.server.ServerThread;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.server.Server;
@@ -210,7 +210,7 @@ class ArchitectureTest {
   void onlyTheS3BucketKnowsTheAwsSdk() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.S3Bucket(\\$.*)?")
+        .haveNameNotMatching(".*\\.(S3Bucket|AwsHttp)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")
@@ -357,6 +357,10 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("KineImport")
         .and()
+        .doNotHaveSimpleName("Download")
+        .and()
+        .doNotHaveSimpleName("Backups")
+        .and()
         .doNotHaveSimpleName("RemoteConsole")
         .should()
         .callMethodWhere(
@@ -379,7 +383,7 @@ class ArchitectureTest {
                     Threads.class,
                     Host.class,
                     HeapCare.class,
-                    EmbeddedRowan.class,
+                    ServerThread.class,
                     EventLoops.class,
                     TlsContexts.class,
                     Server.class,

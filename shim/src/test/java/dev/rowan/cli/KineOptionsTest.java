@@ -281,7 +281,7 @@ class KineOptionsTest {
 
     assertThat(((Invocation.Print) parse("--help", Map.of())).text()).contains("--listen-address");
     assertThat(((Invocation.Print) parse("-v", Map.of())).text()).isEqualTo(Version.text());
-    assertThat(Help.text()).contains("rowan kine");
+    assertThat(Help.overview()).contains("  kine");
     assertThat(status).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("--x", "rowan kine --help");
     assertThat(parse("--metrics-enable-profiling=false", Map.of()))

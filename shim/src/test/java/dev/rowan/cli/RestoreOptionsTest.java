@@ -124,7 +124,7 @@ class RestoreOptionsTest {
         Main.run(List.of("restore", "--x"), Map.of(), System.out, new PrintStream(err, true));
 
     assertThat(help).contains("--endpoint", "--data-dir", "--skip-hash-check");
-    assertThat(Help.text()).contains("rowan restore SNAPSHOT");
+    assertThat(Help.overview()).contains("  restore SNAPSHOT");
     assertThat(status).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("--x", "rowan restore --help");
   }

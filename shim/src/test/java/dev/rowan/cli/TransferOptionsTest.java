@@ -188,6 +188,6 @@ class TransferOptionsTest {
     String help = ((Invocation.Print) parse(command + " --help")).text();
 
     assertThat(help).startsWith("Usage: rowan " + command + " ");
-    assertThat(Help.text()).contains("rowan " + command + " --help");
+    assertThat(Help.overview()).contains("  " + command + " ");
   }
 }

@@ -13,30 +13,34 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Drawn histories keep the promises of a continuous backup. */
 @Suite.Ci
-@Suite.Seeds
-// Also in .ci/long backup, whose annotation would take it out of CI.
-@Tag("backup")
 final class BackupSimulationTest {
-
-  private static final int HISTORIES = Integer.getInteger("rowan.backup.histories", 60);
 
   @TempDir Path folder;
 
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void noHistoryBreaksAPromise() throws InterruptedException {
+    check(60);
+  }
+
+  @Test
+  @Suite.Backup
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void noneOfManyHistoriesBreaksAPromise() throws InterruptedException {
+    check(Integer.getInteger("rowan.backup.histories", 500));
+  }
+
+  private void check(int count) throws InterruptedException {
     long first = Seed.get();
     List<Future<?>> histories = new ArrayList<>();
     List<String> broken = new ArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(3)) {
-      for (int i = 0; i < HISTORIES; i++) {
+      for (int i = 0; i < count; i++) {
         long seed = first + i;
         histories.add(threads.submit(() -> run(seed)));
       }
@@ -49,7 +53,7 @@ final class BackupSimulationTest {
         }
       }
     }
-    System.out.printf("%d histories, %d broke a promise%n", HISTORIES, broken.size());
+    System.out.printf("%d histories, %d broke a promise%n", count, broken.size());
     assertThat(broken).isEmpty();
   }
 

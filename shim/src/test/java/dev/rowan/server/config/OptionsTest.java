@@ -122,7 +122,7 @@ class OptionsTest {
         "version | unknown command \"version\"; did you mean rowan --version?",
         "help hisotry | unknown command \"hisotry\"; did you mean rowan history?",
         "--name=a start | \"start\" is not a flag",
-        "--quota-backend-bytes=9999999999TiB | --quota-backend-bytes: \"9999999999TiB\" is not a number",
+        "--quota-backend-bytes=9999999999TiB | --quota-backend-bytes: \"9999999999TiB\" is not a number of bytes, 0 for 2 GiB, a negative number for no limit, or a size like 8GiB",
         "deleted --endpoint=http://a:2379 | deleted: --endpoint names a database. For a running server, use --endpoints",
         "-- | \"--\" is not a flag",
         "--=x | unknown flag --",
@@ -147,9 +147,9 @@ class OptionsTest {
         "--max-txn-ops=x | --max-txn-ops: \"x\" is not a number above 0",
         "--max-txn-ops=0 | --max-txn-ops: \"0\" is not a number above 0",
         "--max-request-bytes=2147483647 | --max-request-bytes: \"2147483647\" is not a number of"
-            + " bytes from 1 to 2146959359",
+            + " bytes from 1 to 2146959359, or a size like 2MiB",
         "--quota-backend-bytes=2G | --quota-backend-bytes: \"2G\" is not a number of bytes, 0 for"
-            + " 2 GiB, or a negative number for no limit",
+            + " 2 GiB, a negative number for no limit, or a size like 8GiB",
         "--unsafe-no-fsync=maybe | --unsafe-no-fsync: \"maybe\" is not true or false",
         "--grpc-keepalive-timeout=5 | --grpc-keepalive-timeout: \"5\" is not a duration like 100ms,"
             + " 5s or 1h30m",
