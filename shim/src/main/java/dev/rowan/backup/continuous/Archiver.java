@@ -16,6 +16,7 @@ import dev.rowan.store.compaction.Pruner;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -407,10 +408,7 @@ final class Archiver {
               Expiry expiry = new Expiry(archive, own);
               var _ = attempt(BackupTask.KEY, () -> Audit.checkKeys(archive, expiry.kept()));
               Drills drills = Drills.read(archive.bucket(), clocks.now());
-              var _ =
-                  attempt(
-                      BackupTask.AUDIT,
-                      () -> Audit.checkObjects(archive, expiry.kept(), drills, status));
+              boolean audited = audit(expiry.kept(), drills);
               Drills.Mark passed = drills.lastPassed();
               status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
               int before = expiry.kept().size();
@@ -419,8 +417,23 @@ final class Archiver {
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
               drills.deleteOld(archive.bucket(), expiry.kept());
               // After a deletion, the checks run again on what is left.
-              retention.after(expiry.kept().size() < before ? Duration.ZERO : RETENTION_PERIOD);
+              Duration pause = audited ? RETENTION_PERIOD : FENCE_PERIOD;
+              retention.after(expiry.kept().size() < before ? Duration.ZERO : pause);
             });
+  }
+
+  /** Returns false if the bucket failed, so that the audit has no result. */
+  private boolean audit(List<Generation> kept, Drills drills) {
+    try {
+      Audit.checkObjects(archive, kept, drills, status);
+      status.succeeded(BackupTask.AUDIT);
+      return true;
+    } catch (IOException | RuntimeException e) {
+      if (!stopping) {
+        status.failed(BackupTask.AUDIT, e);
+      }
+      return !(e instanceof BucketException);
+    }
   }
 
   /** The last generation that passed a drill, and the one that takes segments. */

@@ -35,6 +35,12 @@ final class BackupSimulationTest {
     check(Integer.getInteger("rowan.backup.histories", 500));
   }
 
+  /** In this history, the bucket refuses one listing of the first audit. */
+  @Test
+  void anAuditWithoutAResultIsRepeatedSoon() throws Exception {
+    SimulatedBackup.run(2257, folder);
+  }
+
   private void check(int count) throws InterruptedException {
     long first = Seed.get();
     List<Future<?>> histories = new ArrayList<>();
