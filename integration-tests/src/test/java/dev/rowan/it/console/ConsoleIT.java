@@ -265,7 +265,7 @@ class ConsoleIT extends OpenConsole {
 
     open("changes?namespace=paths&at=" + first);
     awaitText("#past time", ":");
- awaitText("#past", "revision " + first);
+    awaitText("#past", "revision " + first);
     browser.type("#since", "2h ago" + Browser.ENTER);
     await().until(() -> place().contains("since="));
   }

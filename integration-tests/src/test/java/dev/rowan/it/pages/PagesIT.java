@@ -167,7 +167,7 @@ class PagesIT {
       String printed = shell.run(blocks("docs/operations.md"));
 
       assertThat(printed).contains("restored");
-      assertThat(shell.folder().resolve("restored.rowan/rowan.db")).exists();
+      assertThat(shell.folder().resolve("default.rowan/rowan.db")).exists();
     }
   }
 

@@ -11,8 +11,12 @@ import java.util.stream.Stream;
 public final class Termination {
   private static final int NAMED_MAX = 20;
 
+  /** The finalizers of a claim that waits only for its pods. */
+  private static final String PROTECTED = "[\"kubernetes.io/pvc-protection\"]";
+
   private final List<String> reasons = new ArrayList<>();
   private final List<String> commands = new ArrayList<>();
+  private final List<String> retains = new ArrayList<>();
   private int blockers;
 
   /** Adds the namespace or one of its objects. */
@@ -31,6 +35,17 @@ public final class Termination {
     if (kind.equals("Namespace")) {
       addFailures(tree);
     }
+    String volume = Json.text(Json.object(tree, "spec"), "volumeName");
+    if (kind.equals("PersistentVolumeClaim") && !volume.isEmpty()) {
+      retains.add(
+          Shell.line(
+              List.of(
+                  "kubectl",
+                  "patch",
+                  "pv/" + volume,
+                  "-p",
+                  "{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}}")));
+    }
     if (!metadata.has("deletionTimestamp")) {
       return;
     }
@@ -41,7 +56,9 @@ public final class Termination {
     if (metadata.has("namespace")) {
       words.addAll(List.of("-n", Metadata.name(metadata, "namespace")));
     }
-    if (metadata.get("finalizers") instanceof JsonArray finalizers && !finalizers.isEmpty()) {
+    if (metadata.get("finalizers") instanceof JsonArray finalizers
+        && !finalizers.isEmpty()
+        && !finalizers.toString().equals(PROTECTED)) {
       words.addAll(
           List.of("patch", name, "--type=merge", "-p", "{\"metadata\":{\"finalizers\":null}}"));
       addBlocker(name + " waits for the finalizers " + Metadata.cut(finalizers.toString()), words);
@@ -76,8 +93,11 @@ public final class Termination {
             .toList();
   }
 
-  /** Commands that remove the objects without their clean-up. */
+  /**
+   * Commands that remove the objects without their clean-up. The first ones keep the volumes, which
+   * would end with their claims.
+   */
   public List<String> commands() {
-    return commands;
+    return Stream.concat(retains.stream(), commands.stream()).toList();
   }
 }

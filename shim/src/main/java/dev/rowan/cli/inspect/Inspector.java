@@ -28,11 +28,11 @@ public final class Inspector {
       throws CommandException {
     try (HistorySource source = HistorySource.open(asked.store())) {
       DeletedNamespace deleted = deletedNamespace(source, asked);
-      if (deleted != null
-          && !deleted.ended()
-          && asked.question() instanceof Inspection.Question.Deleted) {
-        noteBlockers(source, asked, notes);
-      }
+      boolean terminating =
+          deleted != null
+              && !deleted.ended()
+              && asked.question() instanceof Inspection.Question.Deleted
+              && noteBlockers(source, asked, notes);
       KeySearch search = new KeySearch(source, asked.names());
       NextCommands next = new NextCommands(asked);
       Inspection[] known = {asked};
@@ -50,7 +50,7 @@ public final class Inspector {
       if (deleted != null) {
         noteBeginning(deleted, asked, notes);
       }
-      if (asked.output() == Inspection.Output.MANIFEST) {
+      if (asked.output() == Inspection.Output.MANIFEST && !terminating) {
         next.print(deleted, notes);
       }
       if (!found) {
@@ -99,13 +99,13 @@ public final class Inspector {
     }
   }
 
-  /** Says what keeps a namespace in Terminating, if it still is. */
-  private static void noteBlockers(HistorySource source, Inspection asked, Consumer<String> notes)
-      throws CommandException {
+  /** Says what keeps a namespace in Terminating. Returns whether it still is. */
+  private static boolean noteBlockers(
+      HistorySource source, Inspection asked, Consumer<String> notes) throws CommandException {
     Moment now = Moment.getDefaultInstance();
     DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), now);
     if (deleted == null || deleted.ended()) {
-      return;
+      return false;
     }
     notes.accept(
         "namespace %s is still terminating. Until it ends, Kubernetes refuses new objects there, and the manifests lack the objects that are left"
@@ -129,9 +129,10 @@ public final class Inspector {
     }
     if (!termination.commands().isEmpty()) {
       notes.accept(
-          "if their controllers are gone, these commands skip the clean-up. Then wait for the namespace's end, and begin again:"
+          "run any patch of a volume (pv) now: it keeps the disk. If the controllers are gone, the other commands skip their clean-up. Then wait for the namespace's end, and begin again:"
               + VisibleText.list(termination.commands()));
     }
+    return true;
   }
 
   private static boolean printRows(HistoryPages pages, Consumer<String> out, boolean redirected)

@@ -103,6 +103,9 @@ final class NextCommands {
   private String withServers(List<String> words) {
     if (asked.store() instanceof Inspection.Store.Served served) {
       words.addAll(served.flags());
+    } else {
+      // Without it, the command would go to the default server, which may have another store.
+      words.add("--endpoints=SERVER");
     }
     return Shell.line(words);
   }
