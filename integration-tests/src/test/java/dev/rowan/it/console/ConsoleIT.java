@@ -226,13 +226,14 @@ class ConsoleIT extends OpenConsole {
 
   @Test
   void whatKubernetesGeneratesIsNoIncident() {
-    String pod =
-        """
-        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "%s", "namespace": "calm",
-         "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": %b}]}}
-        """;
     for (String name : new String[] {"written", "generated"}) {
-      shop.put("/registry/pods/calm/" + name, pod.formatted(name, name.equals("generated")));
+      String pod =
+          """
+          {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "%s", "namespace": "calm",
+           "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": %b}]}}
+          """
+              .formatted(name, name.equals("generated"));
+      shop.put("/registry/pods/calm/" + name, pod);
       shop.delete("/registry/pods/calm/" + name);
     }
 
