@@ -16,7 +16,6 @@ import dev.rowan.store.compaction.Pruner;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -129,23 +128,32 @@ final class Archiver {
   }
 
   private boolean attempt(BackupTask task, Work work) {
-    boolean done = tried(task, work);
-    if (done) {
+    return outcome(task, work) == null;
+  }
+
+  /** Reports a success or a failure. Returns the failure; null for none. */
+  private @Nullable Exception outcome(BackupTask task, Work work) {
+    Exception failure = failure(task, work);
+    if (failure == null) {
       status.succeeded(task);
     }
-    return done;
+    return failure;
   }
 
   /** Reports a failure, but no success. */
   private boolean tried(BackupTask task, Work work) {
+    return failure(task, work) == null;
+  }
+
+  private @Nullable Exception failure(BackupTask task, Work work) {
     try {
       work.run();
-      return true;
+      return null;
     } catch (IOException | LogException | CommandException | RuntimeException e) {
       if (!stopping || task == BackupTask.SEGMENT) {
         status.failed(task, e);
       }
-      return false;
+      return e;
     }
   }
 
@@ -408,7 +416,10 @@ final class Archiver {
               Expiry expiry = new Expiry(archive, own);
               var _ = attempt(BackupTask.KEY, () -> Audit.checkKeys(archive, expiry.kept()));
               Drills drills = Drills.read(archive.bucket(), clocks.now());
-              boolean audited = audit(expiry.kept(), drills);
+              Exception audit =
+                  outcome(
+                      BackupTask.AUDIT,
+                      () -> Audit.checkObjects(archive, expiry.kept(), drills, status));
               Drills.Mark passed = drills.lastPassed();
               status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
               int before = expiry.kept().size();
@@ -416,24 +427,12 @@ final class Archiver {
                   spared(passed),
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
               drills.deleteOld(archive.bucket(), expiry.kept());
+              // If the bucket failed, the audit has no result.
+              Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
               // After a deletion, the checks run again on what is left.
-              Duration pause = audited ? RETENTION_PERIOD : FENCE_PERIOD;
+
               retention.after(expiry.kept().size() < before ? Duration.ZERO : pause);
             });
-  }
-
-  /** Returns false if the bucket failed, so that the audit has no result. */
-  private boolean audit(List<Generation> kept, Drills drills) {
-    try {
-      Audit.checkObjects(archive, kept, drills, status);
-      status.succeeded(BackupTask.AUDIT);
-      return true;
-    } catch (IOException | RuntimeException e) {
-      if (!stopping) {
-        status.failed(BackupTask.AUDIT, e);
-      }
-      return !(e instanceof BucketException);
-    }
   }
 
   /** The last generation that passed a drill, and the one that takes segments. */

@@ -71,10 +71,7 @@ final class Fence {
     ArchiveEnd end = ArchiveEnd.read(archive);
     ArchiveNotes notes = ArchiveNotes.read(store.log());
     Claim claim = archive.claimIfReadable(end.claimed());
-    boolean own =
-        claim == null
-            ? heartbeat.isHolding() && end.claimed() <= number
-            : Generation.writer(claim.getGeneration()) == heartbeat.writer;
+    boolean own = claim == null ? heartbeat.isHolding() && end.claimed() <= number : isOwn(claim);
     if (!own) {
       heartbeat.setHolding(false);
     }
@@ -177,10 +174,8 @@ final class Fence {
    */
   void resume() throws BucketException {
     if (heartbeat.hasYielded()) {
-      List<Long> claims = archive.claims();
-      Claim newest = claims.isEmpty() ? null : archive.claim(claims.getLast());
-      heartbeat.resume(
-          newest != null && Generation.writer(newest.getGeneration()) == heartbeat.writer);
+      Claim newest = newest(archive.claims());
+      heartbeat.resume(newest != null && isOwn(newest));
     }
   }
 
@@ -192,10 +187,8 @@ final class Fence {
    */
   void check(String generation) throws IOException {
     List<Long> claims = archive.claims();
-    Claim newest = claims.isEmpty() ? null : archive.claim(claims.getLast());
-    if (newest != null
-        && Generation.writer(newest.getGeneration()) != heartbeat.writer
-        && claims.getLast() >= Generation.number(generation)) {
+    Claim newest = newest(claims);
+    if (newest != null && !isOwn(newest) && claims.getLast() >= Generation.number(generation)) {
       heartbeat.setHolding(false);
       throw new ArchiveException(
           "another process has begun generation " + newest.getGeneration() + " in " + archive);
@@ -203,5 +196,13 @@ final class Fence {
     if (!claims.contains(Generation.number(generation))) {
       throw new ArchiveException("generation " + generation + " was deleted from " + archive);
     }
+  }
+
+  private @Nullable Claim newest(List<Long> claims) throws BucketException {
+    return claims.isEmpty() ? null : archive.claim(claims.getLast());
+  }
+
+  private boolean isOwn(Claim claim) {
+    return Generation.writer(claim.getGeneration()) == heartbeat.writer;
   }
 }
