@@ -20,46 +20,50 @@ import org.junit.jupiter.api.io.TempDir;
 final class EmbeddingPageIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-  private static final String POM =
-      """
-      <project xmlns="http://maven.apache.org/POM/4.0.0">
-        <modelVersion>4.0.0</modelVersion>
-        %s
-        <groupId>example</groupId><artifactId>example</artifactId><version>1</version>
-        <properties><maven.compiler.release>25</maven.compiler.release></properties>
-        %s
-      </project>
-      """;
+  private static String pom(String parent, String dependencies) {
+    return """
+    <project xmlns="http://maven.apache.org/POM/4.0.0">
+      <modelVersion>4.0.0</modelVersion>
+      %s
+      <groupId>example</groupId><artifactId>example</artifactId><version>1</version>
+      <properties><maven.compiler.release>25</maven.compiler.release></properties>
+      %s
+    </project>
+    """
+        .formatted(parent, dependencies);
+  }
 
   private static final String SPRING_BOOT =
       "<parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>3.5.7</version></parent>";
 
-  private static final String HOST_TEST =
-      """
-      import static org.junit.jupiter.api.Assertions.*;
+  private static String hostTest(int peerPort) {
+    return """
+    import static org.junit.jupiter.api.Assertions.*;
 
-      import java.util.*;
+    import java.util.*;
 
-      class HostTest {
-        List<Object> host() {
-          return List.of(List.of(java.security.Security.getProviders()), new TreeMap<>(System.getProperties()),
-              java.sql.DriverManager.drivers().toList(), Thread.currentThread().getContextClassLoader());
-        }
+    class HostTest {
+      List<Object> host() {
+        return List.of(List.of(java.security.Security.getProviders()), new TreeMap<>(System.getProperties()),
+            java.sql.DriverManager.drivers().toList(), Thread.currentThread().getContextClassLoader());
+      }
 
-        @org.junit.jupiter.api.Test
-        void aQuorumWithTlsAndAHistoryChangesNothing(@org.junit.jupiter.api.io.TempDir java.nio.file.Path folder) {
-          TimeZone.getDefault(); // sets a property
-          List<Object> before = host();
-          String peer = "https://127.0.0.1:%d";
-          try (var _ = dev.rowan.embed.EmbeddedRowan.start("--data-dir=" + folder, "--history-retention=1h",
-              "--listen-client-urls=https://127.0.0.1:0", "--auto-tls", "--peer-auto-tls", "--listen-peer-urls=" + peer,
-              "--initial-cluster=default=" + peer, "--initial-advertise-peer-urls=" + peer)) {
-            assertEquals(before, host());
-            assertThrows(ClassNotFoundException.class, () -> Class.forName("org.sqlite.JDBC"));
-          }
+      @org.junit.jupiter.api.Test
+      void aQuorumWithTlsAndAHistoryChangesNothing(@org.junit.jupiter.api.io.TempDir java.nio.file.Path folder) {
+        TimeZone.getDefault(); // sets a property
+        List<Object> before = host();
+        String peer = "https://127.0.0.1:%d";
+        try (var _ = dev.rowan.embed.EmbeddedRowan.start("--data-dir=" + folder, "--history-retention=1h",
+            "--listen-client-urls=https://127.0.0.1:0", "--auto-tls", "--peer-auto-tls", "--listen-peer-urls=" + peer,
+            "--initial-cluster=default=" + peer, "--initial-advertise-peer-urls=" + peer)) {
+          assertEquals(before, host());
+          assertThrows(ClassNotFoundException.class, () -> Class.forName("org.sqlite.JDBC"));
         }
       }
-      """;
+    }
+    """
+        .formatted(peerPort);
+  }
 
   @TempDir static Path folder;
 
@@ -85,8 +89,7 @@ final class EmbeddingPageIT {
   @Test
   void theExamplePassesAndKeepsItsLibraries() throws Exception {
     Path project = project("plain", "", block("xml"));
-    Files.writeString(
-        project.resolve("src/test/java/HostTest.java"), HOST_TEST.formatted(Ports.free()));
+    Files.writeString(project.resolve("src/test/java/HostTest.java"), hostTest(Ports.free()));
     String without = block("xml").replaceFirst("(?s)<dependency>.*?</dependency>", "");
 
     assertThat(run(project, ROOT + "/mvnw test")).contains("Tests run: 2, Failures: 0");
@@ -113,7 +116,7 @@ final class EmbeddingPageIT {
     Path project = folder.resolve(name);
     Path tests = Files.createDirectories(project.resolve("src/test/java"));
     Files.writeString(tests.resolve("GreetingTest.java"), block("java"));
-    Files.writeString(project.resolve("pom.xml"), POM.formatted(parent, dependencies));
+    Files.writeString(project.resolve("pom.xml"), pom(parent, dependencies));
     return project;
   }
 
