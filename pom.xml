@@ -18,7 +18,7 @@
   <modules>
     <module>proto</module>
     <module>migrations</module>
-    <module>shim/pem</module>
+    <module>support</module>
     <module>dialects</module>
     <module>raft</module>
     <module>shim</module>
@@ -151,7 +151,7 @@
       </dependency>
       <dependency>
         <groupId>dev.rowan</groupId>
-        <artifactId>rowan-pem</artifactId>
+        <artifactId>rowan-support</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rowan</groupId>
-      <artifactId>rowan-pem</artifactId>
+      <artifactId>rowan-support</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -12,6 +12,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.rowan</groupId>
+      <artifactId>rowan-support</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
     </dependency>

@@ -60,7 +60,8 @@ class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> OURS = resideInAPackage("dev.rowan..");
   private static final DescribedPredicate<JavaClass> OF_DIALECTS =
       resideInAnyPackage("dev.rowan.dialects..", "dev.rowan.migrations..");
-  private static final DescribedPredicate<JavaClass> OF_PEM = resideInAPackage("dev.rowan.pem");
+  private static final DescribedPredicate<JavaClass> OF_SUPPORT =
+      resideInAnyPackage("dev.rowan.pem", "dev.rowan.support");
   private static final DescribedPredicate<JavaClass> OF_RAFT = resideInAPackage("dev.rowan.raft..");
   private static final DescribedPredicate<JavaClass> GENERATED =
       resideInAPackage("dev.rowan.proto..");
@@ -164,13 +165,17 @@ class ArchitectureTest {
     noClasses()
         .that(OF_DIALECTS)
         .should()
-        .dependOnClassesThat(OURS.and(not(OF_DIALECTS)).and(not(OF_PEM)))
+        .dependOnClassesThat(OURS.and(not(OF_DIALECTS)).and(not(OF_SUPPORT)))
         .check(ROWAN);
   }
 
   @Test
-  void pemFilesKnowNobody() {
-    noClasses().that(OF_PEM).should().dependOnClassesThat(OURS.and(not(OF_PEM))).check(ROWAN);
+  void supportKnowsNoOtherModule() {
+    noClasses()
+        .that(OF_SUPPORT)
+        .should()
+        .dependOnClassesThat(OURS.and(not(OF_SUPPORT)))
+        .check(ROWAN);
   }
 
   @Test
@@ -178,7 +183,7 @@ class ArchitectureTest {
     noClasses()
         .that(OF_RAFT)
         .should()
-        .dependOnClassesThat(OURS.and(not(OF_RAFT)).and(not(GENERATED)))
+        .dependOnClassesThat(OURS.and(not(OF_RAFT)).and(not(GENERATED)).and(not(OF_SUPPORT)))
         .check(ROWAN);
   }
 
@@ -192,6 +197,16 @@ class ArchitectureTest {
             OF_RAFT
                 .and(not(resideInAPackage("dev.rowan.raft")))
                 .and(not(simpleName("RaftMembers"))))
+        .check(ROWAN);
+  }
+
+  @Test
+  void thePortsKnowNothingOfRaft() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.rowan.net..")
+        .should()
+        .dependOnClassesThat(OF_RAFT)
         .check(ROWAN);
   }
 

@@ -19,7 +19,7 @@ final class Sources {
           "dialects",
           "raft",
           "shim",
-          "shim/pem",
+          "support",
           "packaging",
           "integration-tests",
           "integration-tests/harness");

@@ -1,9 +1,9 @@
 package dev.rowan.quorum;
 
-import dev.rowan.raft.HostAddresses;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.store.cluster.PeerUrls;
+import dev.rowan.support.HostAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Collections;

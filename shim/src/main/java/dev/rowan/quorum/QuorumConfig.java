@@ -1,8 +1,6 @@
 package dev.rowan.quorum;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.net.tls.LazyPeerContexts;
-import dev.rowan.net.tls.PeerContexts;
 import dev.rowan.net.tls.PeerTlsConfig;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.MemberIdentity;
@@ -114,10 +112,7 @@ public record QuorumConfig(
     if (tls == null) {
       return null;
     }
-    if (listen.stream().noneMatch(PeerUrl::secure)) {
-      return new LazyPeerContexts(tls);
-    }
-    PeerContexts contexts = PeerContexts.open(tls);
+    PeerTls contexts = new MemberTls(tls, listen.stream().anyMatch(PeerUrl::secure));
     members.forEach(member -> member.peerUrls().forEach(url -> contexts.expect(url.address())));
     return contexts;
   }

@@ -35,6 +35,7 @@ import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.support.Parts;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.tracing.Tracing;
@@ -43,9 +44,7 @@ import io.grpc.ServerServiceDefinition;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -73,7 +72,7 @@ public final class Server implements AutoCloseable {
   /** How long running calls may take after a signal, as in etcd. */
   private static final Duration STOP_GRACE = Duration.ofSeconds(7);
 
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final Parts parts = new Parts();
   private final List<ServerServiceDefinition> services = new ArrayList<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private volatile List<URI> clientUrls = List.of();
@@ -113,17 +112,17 @@ public final class Server implements AutoCloseable {
     ServerConfig.Addresses addresses = config.addresses();
     boolean reusePort = config.isOn(Flag.SOCKET_REUSE_PORT);
     Metrics metrics = metrics(config);
-    EventLoops loops = part(EventLoops.open(reusePort));
+    EventLoops loops = parts.add(EventLoops.open(reusePort));
     CallTracers tracers = tracers(config, metrics);
     // For what would hold up an event loop: scrapes of the metrics, and large JSON.
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    part(threads::shutdownNow);
+    parts.add(threads::shutdownNow);
     HealthMetrics checks = new HealthMetrics(metrics.registry());
     StartPages starting = new StartPages(checks, metrics.registry(), threads);
     HttpPipeline clients = new HttpPipeline(Site.forClients(starting, access(config, () -> false)));
     HttpPipeline monitors = new HttpPipeline(Site.forMetrics(starting));
-    TlsContexts tls = config.tls() == null ? null : part(TlsContexts.open(config.tls()));
-    ClientPort port = part(new ClientPort(portConfig(config, tls), loops, tracers, clients));
+    TlsContexts tls = config.tls() == null ? null : parts.add(TlsContexts.open(config.tls()));
+    ClientPort port = parts.add(new ClientPort(portConfig(config, tls), loops, tracers, clients));
     clientUrls = addresses.listen();
     if (!reusePort) {
       listen(port, addresses, monitors);
@@ -138,7 +137,7 @@ public final class Server implements AutoCloseable {
     Quorum quorum = openQuorum(config, starting, stopAsked, failed);
     Cluster cluster = cluster(config, quorum);
     Store store =
-        part(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
+        parts.add(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
     store.start();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       store.maintenance().quota().warnIfLargerThanVolume(file);
@@ -148,7 +147,7 @@ public final class Server implements AutoCloseable {
     BackupStatus backups =
         backup == null
             ? null
-            : part(Backups.start(store, config.endpoint(), backup, host)).status();
+            : parts.add(Backups.start(store, config.endpoint(), backup, host)).status();
     if (backup == null) {
       MissingBackup.watch(store, config.endsBackup(), metrics.register());
     }
@@ -159,7 +158,7 @@ public final class Server implements AutoCloseable {
     Pages pages = made.pages(metrics, checks, threads);
     made.prepareLogins();
 
-    part(() -> port.stop(STOP_GRACE, () -> store.endStreams(STOP_GRACE)));
+    parts.add(() -> port.stop(STOP_GRACE, () -> store.endStreams(STOP_GRACE)));
     port.begin(services);
     Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
     clients.serve(Site.forClients(pages, gateway, console, access(config, made::authEnabled)));
@@ -169,7 +168,7 @@ public final class Server implements AutoCloseable {
     }
     if (quorum != null) {
       // This runs first at a stop, so that the next leader takes over calls that still run.
-      part(quorum::handOver);
+      parts.add(quorum::handOver);
     }
     if (cluster instanceof QuorumCluster member) {
       // As in etcd, a member is ready once it counts as started: installers then add the next one.
@@ -190,7 +189,7 @@ public final class Server implements AutoCloseable {
     }
     return config.tracing() == null
         ? metrics.rpc()
-        : metrics.rpc().and(part(Tracing.open(config.tracing())));
+        : metrics.rpc().and(parts.add(Tracing.open(config.tracing())));
   }
 
   private void listen(ClientPort port, ServerConfig.Addresses addresses, HttpPipeline monitors)
@@ -243,7 +242,8 @@ public final class Server implements AutoCloseable {
 
   private Channel localChannel(ServerConfig config, CallTracers tracers) throws StartException {
     int messageBytesMax = config.limits().messageBytesMax();
-    return part(LocalChannel.open(services, messageBytesMax, tracers, new ForwardedCredentials()))
+    return parts
+        .add(LocalChannel.open(services, messageBytesMax, tracers, new ForwardedCredentials()))
         .channel();
   }
 
@@ -310,22 +310,9 @@ public final class Server implements AutoCloseable {
     return clientUrls;
   }
 
-  private <T extends AutoCloseable> T part(T part) {
-    parts.push(part);
-    return part;
-  }
-
   /** Stops serving, waits for running calls for at most seven seconds, and closes every part. */
   @Override
   public void close() {
-    while (!parts.isEmpty()) {
-      AutoCloseable part = parts.pop();
-      try {
-        part.close();
-      } catch (Exception e) {
-        // The others are still to be closed.
-        LOG.atError().setCause(e).log("a part of the server did not close");
-      }
-    }
+    parts.close();
   }
 }

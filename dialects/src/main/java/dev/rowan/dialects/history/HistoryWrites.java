@@ -23,14 +23,15 @@ import static org.jooq.impl.DSL.when;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.HourlyWarning;
 import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
 import dev.rowan.dialects.sql.Sql;
+import dev.rowan.support.Throttle;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -71,7 +72,7 @@ public final class HistoryWrites {
 
   private final Sql sql;
   private final Queries queries;
-  private final HourlyWarning otherKeys = new HourlyWarning();
+  private final Throttle otherKeys = new Throttle(Duration.ofHours(1));
 
   /** Loads jOOQ. */
   public HistoryWrites(Sql sql) {
@@ -212,7 +213,7 @@ public final class HistoryWrites {
     long[] dropped =
         IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
     if (part.gap && dropped.length > 0) {
-      if (otherKeys.due()) {
+      if (otherKeys.passes()) {
         log.warn(
             "another instance keeps keys that this one leaves out, so the history begins again."
                 + " Start all instances with the same --history-exclude");

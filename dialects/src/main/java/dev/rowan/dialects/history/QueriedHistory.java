@@ -22,13 +22,14 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.HourlyWarning;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
+import dev.rowan.support.Throttle;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,7 +64,7 @@ public abstract class QueriedHistory implements History {
   private static final int TOGETHER = 250;
 
   private final LazyWrites statements;
-  private final HourlyWarning noSpace = new HourlyWarning();
+  private final Throttle noSpace = new Throttle(Duration.ofHours(1));
 
   /** Work on a connection in autocommit. */
   protected interface Read<T> {
@@ -79,7 +80,7 @@ public abstract class QueriedHistory implements History {
 
   /** Warns that rows are deleted because the database has no space for the history. */
   protected final void warnOfNoSpace(LogException.Full e) {
-    if (noSpace.due()) {
+    if (noSpace.passes()) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
           .log("the database has no space left for the history: compacted changes are lost");

@@ -28,6 +28,7 @@ import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerServer;
 import dev.rowan.raft.transport.PeerThreads;
+import dev.rowan.support.Parts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

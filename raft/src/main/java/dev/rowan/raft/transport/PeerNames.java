@@ -1,6 +1,6 @@
 package dev.rowan.raft.transport;
 
-import dev.rowan.raft.HostAddresses;
+import dev.rowan.support.HostAddresses;
 import io.netty.resolver.AbstractAddressResolver;
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;

@@ -2,7 +2,7 @@ package dev.rowan.raft.transport;
 
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
-import dev.rowan.raft.SocketFiles;
+import dev.rowan.support.SocketFiles;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;

@@ -1,7 +1,7 @@
 package dev.rowan.net.grpc;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import dev.rowan.base.etcd.Throttle;
+import dev.rowan.support.Throttle;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;

@@ -2,7 +2,7 @@ package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.raft.HostAddresses;
+import dev.rowan.support.HostAddresses;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,8 +1,8 @@
 package dev.rowan.net.grpc;
 
-import dev.rowan.base.etcd.Throttle;
 import dev.rowan.net.grpc.Negotiator.GrpcConnection;
 import dev.rowan.net.tls.RecentReasons;
+import dev.rowan.support.Throttle;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;

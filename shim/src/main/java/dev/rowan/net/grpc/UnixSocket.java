@@ -1,7 +1,7 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.raft.SocketFiles;
+import dev.rowan.support.SocketFiles;
 import java.io.IOException;
 
 /** Creates and removes the files of the clients' unix sockets. */

@@ -3,8 +3,6 @@ package dev.rowan.net.tls;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.net.tls.GoRules.Purpose;
 import dev.rowan.pem.PemFiles;
-import dev.rowan.raft.PeerAddress;
-import dev.rowan.raft.PeerTls;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
@@ -26,13 +24,15 @@ import org.slf4j.LoggerFactory;
  * The TLS contexts of connections between members. Each new connection uses the current files
  * ({@link FromFiles}); members open few. Safe for any thread.
  */
-public final class PeerContexts implements PeerTls {
+public final class PeerContexts {
   private static final Logger LOG = LoggerFactory.getLogger(PeerContexts.class);
 
   private final PeerTlsConfig config;
   private final Set<String> memberHosts = ConcurrentHashMap.newKeySet();
   private final RecentReasons reasons = new RecentReasons();
-  private final FromFiles<PeerTls> contexts;
+  private final FromFiles<Pair> contexts;
+
+  private record Pair(SslContext server, SslContext client) {}
 
   private PeerContexts(PeerTlsConfig config) throws StartException {
     this.config = config;
@@ -49,27 +49,23 @@ public final class PeerContexts implements PeerTls {
     return new PeerContexts(config);
   }
 
-  @Override
   public SslContext server() {
     return contexts.current().server();
   }
 
-  @Override
   public SslContext client() {
     return contexts.current().client();
   }
 
-  @Override
   public boolean checksCallers() {
     return config.own().selfSigned() != null || config.own().clients().required();
   }
 
-  @Override
-  public void expect(String address) {
-    memberHosts.add(PeerAddress.host(address));
+  /** Notes a member's host. A certificate for it may then come from any address. */
+  public void expect(String host) {
+    memberHosts.add(host);
   }
 
-  @Override
   public void failed(String host, Throwable cause) {
     String reason = String.valueOf(cause.getMessage());
     if (cause instanceof SSLHandshakeException && reasons.isNew(reason)) {
@@ -100,7 +96,7 @@ public final class PeerContexts implements PeerTls {
     }
   }
 
-  private PeerTls read() throws IOException, GeneralSecurityException {
+  private Pair read() throws IOException, GeneralSecurityException {
     TlsConfig own = config.own();
     TrustManager members =
         own.selfSigned() == null
@@ -108,7 +104,7 @@ public final class PeerContexts implements PeerTls {
                 "member", own.clients(), config.allowedCommonNames(), this::checkPlace)
             : null;
     SslContext server = TlsFiles.server(own, own.clients().required() ? members : null).build();
-    return new PeerTls.Fixed(server, client(config, members));
+    return new Pair(server, client(config, members));
   }
 
   /** Accepts every certificate if members use self-signed ones, which prove nothing, as in etcd. */

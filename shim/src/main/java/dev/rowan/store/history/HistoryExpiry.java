@@ -3,11 +3,11 @@ package dev.rowan.store.history;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.HourlyWarning;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.PacedJob;
+import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,10 +53,10 @@ public final class HistoryExpiry {
   private final BooleanSupplier responsible;
   private final PacedJob job;
   private final SteadyClock clock;
-  private final HourlyWarning quotaWarning = new HourlyWarning();
-  private final HourlyWarning spaceWarning = new HourlyWarning();
-  private final HourlyWarning failureWarning = new HourlyWarning();
-  private final HourlyWarning clockWarning = new HourlyWarning();
+  private final Throttle quotaWarning = new Throttle(Duration.ofHours(1));
+  private final Throttle spaceWarning = new Throttle(Duration.ofHours(1));
+  private final Throttle failureWarning = new Throttle(Duration.ofHours(1));
+  private final Throttle clockWarning = new Throttle(Duration.ofHours(1));
 
   /** Whether the warning was logged that the history gets no more rows. */
   private boolean warnedOfLeftBehind;
@@ -210,7 +210,7 @@ public final class HistoryExpiry {
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];
     boolean wrong = newest > now.plus(History.CLOCKS_DIFFER_MAX).toEpochMilli();
-    if (wrong && clockWarning.due()) {
+    if (wrong && clockWarning.passes()) {
       log.atWarn()
           .addKeyValue("time", Instant.ofEpochMilli(newest))
           .log("the last changes have times in the future, of a wrong clock: these are forgotten");
@@ -229,7 +229,7 @@ public final class HistoryExpiry {
   }
 
   private void warnOfSpace() {
-    if (spaceWarning.due()) {
+    if (spaceWarning.passes()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .log("little or no disk space is left: the oldest part of the history goes early");
@@ -237,7 +237,7 @@ public final class HistoryExpiry {
   }
 
   private void warnOfQuota(HistoryConfig limits) {
-    if (quotaWarning.due()) {
+    if (quotaWarning.passes()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .addKeyValue("quota", limits.quotaBytes())
@@ -248,7 +248,7 @@ public final class HistoryExpiry {
   private void warnOfFailure(Throwable failure) {
     boolean stops =
         failure instanceof EtcdException rejection && rejection.error() == EtcdError.STOPPED;
-    if (!stops && failureWarning.due()) {
+    if (!stops && failureWarning.passes()) {
       log.atWarn()
           .addKeyValue("error", failure.getMessage())
           .log("old rows of the history can't be deleted; it is tried again");

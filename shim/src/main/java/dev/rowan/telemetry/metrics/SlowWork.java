@@ -1,6 +1,6 @@
 package dev.rowan.telemetry.metrics;
 
-import dev.rowan.base.etcd.Throttle;
+import dev.rowan.support.Throttle;
 import io.grpc.Status;
 import java.math.BigDecimal;
 import java.net.SocketAddress;

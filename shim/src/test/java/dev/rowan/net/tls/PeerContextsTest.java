@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.net.tls.PeerTlsConfig.Callers;
-import dev.rowan.raft.PeerTls;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.X509Bundle;
@@ -35,8 +34,10 @@ class PeerContextsTest {
 
   @Test
   void membersOfOneAuthorityTalk() throws Exception {
-    PeerTls one = open(member("one", authority.server()), required(null, List.of()), List.of());
-    PeerTls other = open(member("other", authority.server()), required(null, List.of()), List.of());
+    PeerContexts one =
+        open(member("one", authority.server()), required(null, List.of()), List.of());
+    PeerContexts other =
+        open(member("other", authority.server()), required(null, List.of()), List.of());
 
     connect(one, other, "localhost");
     connect(other, one, "127.0.0.1");
@@ -44,10 +45,11 @@ class PeerContextsTest {
 
   @Test
   void strangersAreRejected() throws Exception {
-    PeerTls member = open(member("one", authority.server()), required(null, List.of()), List.of());
+    PeerContexts member =
+        open(member("one", authority.server()), required(null, List.of()), List.of());
     Authority elsewhere = new Authority();
     List<Path> files = member("stranger", elsewhere.server());
-    PeerTls stranger = open(files, required(null, List.of()), List.of());
+    PeerContexts stranger = open(files, required(null, List.of()), List.of());
 
     assertThatThrownBy(() -> connect(stranger, member, "localhost"))
         .isInstanceOf(SSLException.class);
@@ -57,7 +59,8 @@ class PeerContextsTest {
 
   @Test
   void aMemberMustBeWhoWasCalled() throws Exception {
-    PeerTls member = open(member("one", authority.server()), required(null, List.of()), List.of());
+    PeerContexts member =
+        open(member("one", authority.server()), required(null, List.of()), List.of());
 
     assertThatThrownBy(() -> connect(member, member, "elsewhere.example"))
         .isInstanceOf(SSLException.class)
@@ -67,15 +70,15 @@ class PeerContextsTest {
   @Test
   void namesAreCheckedOnBothSides() throws Exception {
     List<Path> files = member("one", authority.server());
-    PeerTls anyName = open(files, required(null, List.of()), List.of());
-    PeerTls itsName = open(files, required(null, List.of()), List.of("else", "server"));
-    PeerTls otherName = open(files, required(null, List.of()), List.of("else"));
-    PeerTls itsHost = open(files, required(null, List.of("localhost")), List.of());
-    PeerTls otherHost = open(files, required(null, List.of("else")), List.of());
+    PeerContexts anyName = open(files, required(null, List.of()), List.of());
+    PeerContexts itsName = open(files, required(null, List.of()), List.of("else", "server"));
+    PeerContexts otherName = open(files, required(null, List.of()), List.of("else"));
+    PeerContexts itsHost = open(files, required(null, List.of("localhost")), List.of());
+    PeerContexts otherHost = open(files, required(null, List.of("else")), List.of());
 
     connect(itsName, itsName, "localhost");
     connect(itsHost, itsHost, "localhost");
-    for (PeerTls strict : List.of(otherName, otherHost)) {
+    for (PeerContexts strict : List.of(otherName, otherHost)) {
       assertThatThrownBy(() -> connect(strict, anyName, "localhost"))
           .hasStackTraceContaining("the member's certificate has none of the allowed names");
       assertThatThrownBy(() -> connect(anyName, strict, "localhost"))
@@ -87,8 +90,9 @@ class PeerContextsTest {
   void revokedCertificatesAreRejectedOnBothSides() throws Exception {
     X509Bundle revoked = authority.server();
     Path crl = Files.write(directory.resolve("crl"), authority.revoking(revoked));
-    PeerTls gone = open(member("gone", revoked), required(null, List.of()), List.of());
-    PeerTls member = open(member("one", authority.server()), required(crl, List.of()), List.of());
+    PeerContexts gone = open(member("gone", revoked), required(null, List.of()), List.of());
+    PeerContexts member =
+        open(member("one", authority.server()), required(crl, List.of()), List.of());
 
     assertThatThrownBy(() -> connect(gone, member, "localhost"))
         .hasStackTraceContaining("is revoked");
@@ -100,10 +104,10 @@ class PeerContextsTest {
   @Test
   void withoutAuthoritiesWhoCallsNeedsNoCertificate() throws Exception {
     List<Path> files = member("one", authority.server());
-    PeerTls open =
+    PeerContexts open =
         PeerContexts.open(
             config(files, null, new TlsConfig.Clients(false, ca, null, List.of()), List.of()));
-    PeerTls stranger =
+    PeerContexts stranger =
         PeerContexts.open(
             config(
                 member("stranger", new Authority().server()),
@@ -121,11 +125,11 @@ class PeerContextsTest {
     TlsConfig own =
         new TlsConfig(
             serving.get(0), serving.get(1), null, required(null, List.of()), PROTOCOLS, List.of());
-    PeerTls tls =
+    PeerContexts tls =
         PeerContexts.open(
             new PeerTlsConfig(
                 own, calling.get(0), calling.get(1), List.of("caller", "server"), Callers.ADDRESS));
-    PeerTls onlyServers = open(serving, required(null, List.of()), List.of("server"));
+    PeerContexts onlyServers = open(serving, required(null, List.of()), List.of("server"));
 
     connect(tls, tls, "localhost");
     assertThatThrownBy(() -> connect(tls, onlyServers, "localhost"))
@@ -134,8 +138,8 @@ class PeerContextsTest {
 
   @Test
   void selfSignedCertificatesAreTakenAsTheyCome() throws Exception {
-    PeerTls one = PeerContexts.open(selfSigned("one"));
-    PeerTls other = PeerContexts.open(selfSigned("other"));
+    PeerContexts one = PeerContexts.open(selfSigned("one"));
+    PeerContexts other = PeerContexts.open(selfSigned("other"));
 
     connect(one, other, "elsewhere.example");
     assertThat(directory.resolve("one/cert.pem")).exists();
@@ -143,7 +147,8 @@ class PeerContextsTest {
 
   @Test
   void filesThatChangeAreTakenUp() throws Exception {
-    PeerTls tls = open(member("one", authority.server()), required(null, List.of()), List.of());
+    PeerContexts tls =
+        open(member("one", authority.server()), required(null, List.of()), List.of());
     SslContext server = tls.server();
     SslContext client = tls.client();
     assertThat(tls.server()).isSameAs(server);
@@ -171,7 +176,7 @@ class PeerContextsTest {
     return new TlsConfig.Clients(true, ca, crl, h);
   }
 
-  private static PeerTls open(List<Path> files, TlsConfig.Clients members, List<String> names)
+  private static PeerContexts open(List<Path> files, TlsConfig.Clients members, List<String> names)
       throws StartException {
     return PeerContexts.open(config(files, null, members, names));
   }
@@ -195,7 +200,7 @@ class PeerContextsTest {
   }
 
   /** Runs a handshake to its end. Throws if either side rejects the other. */
-  private static void connect(PeerTls from, PeerTls to, String host) throws SSLException {
+  private static void connect(PeerContexts from, PeerContexts to, String host) throws SSLException {
     SSLEngine client = from.client().newEngine(ByteBufAllocator.DEFAULT, host, 2380);
     SSLEngine server = to.server().newEngine(ByteBufAllocator.DEFAULT, "127.0.0.1", 1);
     ByteBuffer toServer = ByteBuffer.allocate(1 << 16);

@@ -1,4 +1,4 @@
-package dev.rowan.raft;
+package dev.rowan.support;
 
 import java.io.IOException;
 import java.net.ConnectException;

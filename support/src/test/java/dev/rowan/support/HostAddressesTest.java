@@ -1,4 +1,4 @@
-package dev.rowan.raft;
+package dev.rowan.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,17 +1,17 @@
-package dev.rowan.raft.member;
+package dev.rowan.support;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Parts of a member that must be closed, the newest first. Used by one thread at a time. */
-final class Parts implements AutoCloseable {
+/** Parts that must be closed, the newest first. Used by one thread at a time. */
+public final class Parts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Parts.class);
 
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
-  <T extends AutoCloseable> T add(T part) {
+  public <T extends AutoCloseable> T add(T part) {
     opened.push(part);
     return part;
   }
@@ -22,7 +22,7 @@ final class Parts implements AutoCloseable {
       try {
         opened.pop().close();
       } catch (Exception e) {
-        LOG.atWarn().addKeyValue("error", e.toString()).log("a part of the member doesn't close");
+        LOG.atError().setCause(e).log("a part of the server did not close");
       }
     }
   }

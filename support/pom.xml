@@ -5,11 +5,10 @@
     <groupId>dev.rowan</groupId>
     <artifactId>rowan</artifactId>
     <version>0.2.0</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rowan-pem</artifactId>
-  <name>Rowan PEM</name>
-  <description>Keys and certificates in PEM files, for the server and for its database connections.</description>
+  <artifactId>rowan-support</artifactId>
+  <name>Rowan support</name>
+  <description>What several modules need: PEM files, sockets, and the closing of parts.</description>
 
   <dependencies>
     <dependency>

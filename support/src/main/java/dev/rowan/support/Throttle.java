@@ -1,4 +1,4 @@
-package dev.rowan.base.etcd;
+package dev.rowan.support;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;

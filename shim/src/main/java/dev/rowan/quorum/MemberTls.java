@@ -1,0 +1,65 @@
+package dev.rowan.quorum;
+
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.net.tls.PeerContexts;
+import dev.rowan.net.tls.PeerTlsConfig;
+import dev.rowan.raft.PeerAddress;
+import dev.rowan.raft.PeerTls;
+import io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/** Gives Raft a member's TLS contexts. Safe for any thread. */
+final class MemberTls implements PeerTls {
+  private final PeerTlsConfig config;
+  private final boolean listens;
+  private @Nullable PeerContexts opened;
+
+  /**
+   * @param listens whether the member listens with TLS. If not, it reads its files only when it
+   *     dials a member with TLS, so that it starts without them
+   */
+  MemberTls(PeerTlsConfig config, boolean listens) throws StartException {
+    this.config = config;
+    this.listens = listens;
+    opened = listens ? PeerContexts.open(config) : null;
+  }
+
+  private synchronized PeerContexts opened() {
+    try {
+      if (opened == null) {
+        opened = PeerContexts.open(config);
+      }
+      return opened;
+    } catch (StartException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public SslContext server() {
+    return opened().server();
+  }
+
+  @Override
+  public SslContext client() {
+    return opened().client();
+  }
+
+  /** A handshake has opened the files. */
+  @Override
+  public void failed(String host, Throwable cause) {
+    opened().failed(host, cause);
+  }
+
+  @Override
+  public boolean checksCallers() {
+    return !listens || opened().checksCallers();
+  }
+
+  @Override
+  public void expect(String address) {
+    if (listens) {
+      opened().expect(PeerAddress.host(address));
+    }
+  }
+}
