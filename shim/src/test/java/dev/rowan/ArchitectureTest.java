@@ -21,13 +21,20 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import dev.rowan.cli.HeapCare;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Systemd;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogScans;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.embed.server.ServerThread;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.server.Server;
+import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.history.HistoryImage;
+import dev.rowan.store.history.HistoryManifests;
+import dev.rowan.store.history.HistoryStore;
+import dev.rowan.store.history.ManifestFile;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.telemetry.logging.Logging;
@@ -104,6 +111,46 @@ class ArchitectureTest {
         .containsExactlyInAnyOrderElementsOf(order);
 
     assertOrder(order);
+  }
+
+  /** Commands also read the history of a log that no store has opened. */
+  @Test
+  void theStoreKeepsItsPartsToItself() {
+    var exported =
+        resideInAnyPackage(
+                "dev.rowan.store",
+                "dev.rowan.store.request",
+                "dev.rowan.store.model",
+                "dev.rowan.store.host")
+            .or(
+                belongToAnyOf(
+                    HistoryStore.class,
+                    HistoryImage.class,
+                    HistoryManifests.class,
+                    ManifestFile.class));
+    var inner = resideInAPackage("dev.rowan.store..").and(not(exported));
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("dev.rowan.store..")
+        .should()
+        .dependOnClassesThat(inner)
+        .orShould()
+        .callMethodWhere(
+            describe("a part is returned", call -> inner.test(call.getTarget().getRawReturnType())))
+        .check(ROWAN);
+  }
+
+  @Test
+  void onlyTheServerChoosesTheMode() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("dev.rowan.cli..")
+        .and()
+        .resideOutsideOfPackage("dev.rowan.server.config")
+        .and(not(belongToAnyOf(Server.class)))
+        .should()
+        .callMethod(ServerConfig.class, "quorum")
+        .check(ROWAN);
   }
 
   @Test
@@ -260,10 +307,6 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("QuorumMachine")
         .and()
-        .doNotHaveSimpleName("QuorumHistory")
-        .and()
-        .doNotHaveSimpleName("FileReads")
-        .and()
         .doNotHaveSimpleName("StoppedStore")
         .and()
         .haveNameNotMatching("dev\\.rowan\\.quorum\\.SeededMember.*")
@@ -306,9 +349,8 @@ class ArchitectureTest {
             describe(
                 "the database is asked",
                 call ->
-                    call.getTargetOwner().isAssignableTo(History.class)
-                        || (call.getTargetOwner().isAssignableTo(RevisionLog.class)
-                            && !call.getName().equals("shared"))))
+                    Stream.of(History.class, CommitLog.class, LogScans.class, LogUpkeep.class)
+                        .anyMatch(call.getTargetOwner()::isAssignableTo)))
         .check(ROWAN);
   }
 
@@ -329,7 +371,12 @@ class ArchitectureTest {
 
   private static boolean runsOnEventLoops(JavaClass type) {
     return Set.of(
-            "WatchService",
+            "WatchRequests",
+            "Store",
+            "KvReads",
+            "RangeStream",
+            "Authenticator",
+            "Readers",
             "WatchStream",
             "MessageSizeGuard",
             "Negotiator",

@@ -119,7 +119,7 @@ public final class ChangesPage {
    *
    * @param meta every change of meta rows after the known head; ignored if the page is full
    */
-  public RevisionLog.Changes end(List<MetaRow> meta) throws LogException.Corrupt {
+  public CommitLog.Changes end(List<MetaRow> meta) throws LogException.Corrupt {
     if (full) {
       Head reached =
           new Head(
@@ -128,9 +128,9 @@ public final class ChangesPage {
               known.compactRevision(),
               known.token(),
               known.clusterId());
-      return new RevisionLog.Changes(reached, rows, List.of(), true);
+      return new CommitLog.Changes(reached, rows, List.of(), true);
     }
     continuity.end(head.revision());
-    return new RevisionLog.Changes(head, rows, meta, false);
+    return new CommitLog.Changes(head, rows, meta, false);
   }
 }

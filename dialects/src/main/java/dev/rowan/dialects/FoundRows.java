@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the result of {@link RevisionLog#rows(long[], long)} from queries. For one thread. */
+/** Collects the result of {@link CommitLog#rows(long[], long)} from queries. For one thread. */
 public final class FoundRows {
   private final Places places;
   private final @Nullable LogRow[] found;

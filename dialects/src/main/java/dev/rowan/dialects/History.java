@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * delete a  revision 9   row 9, end 9
  * </pre>
  *
- * <p>{@link RevisionLog#keepHistory} creates it. The thread that appends to the log also calls
- * {@link #move}, and {@link #expire} unless the log is shared. Any thread may call the rest. All
- * methods block on the database.
+ * <p>{@link LogUpkeep#keepHistory} creates it. The thread that appends to the log also calls {@link
+ * #move}, and {@link #expire} unless the log is shared. Any thread may call the rest. All methods
+ * block on the database.
  */
 public interface History {
   /** Rows that a call reads at most. */
@@ -44,11 +44,11 @@ public interface History {
 
   /**
    * Moves rows from the log into the history, in one transaction that also does what {@link
-   * RevisionLog#prune} does. Rows that the log no longer has are left out: another instance has
-   * moved them. If the database has no space left, rows are deleted without a trace, because that
-   * is how it gets some.
+   * LogUpkeep#prune} does. Rows that the log no longer has are left out: another instance has moved
+   * them. If the database has no space left, rows are deleted without a trace, because that is how
+   * it gets some.
    *
-   * @param ids at most {@link RevisionLog#PRUNE_ROWS_MAX}
+   * @param ids at most {@link LogUpkeep#PRUNE_ROWS_MAX}
    * @param ends the end of each row; 0 to delete the row without a trace
    * @return how many of the rows it has dealt with, the first ones: fewer if they are large, but at
    *     least one

@@ -1,7 +1,7 @@
 package dev.rowan.dialects;
 
-import dev.rowan.dialects.RevisionLog.Changes;
-import dev.rowan.dialects.RevisionLog.LoadVisitor;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.sql.Rendered;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
@@ -37,7 +37,7 @@ public record LogReads(Connection connection, Sql sql) {
     boolean take(ResultSet row) throws SQLException, LogException;
   }
 
-  /** Passes what {@link RevisionLog#load} reads to a visitor. */
+  /** Passes what {@link CommitLog#load} reads to a visitor. */
   public void load(Head head, long prunedRevision, LoadVisitor visitor, Check check)
       throws SQLException, LogException {
     liveMeta(visitor::meta);
@@ -75,7 +75,7 @@ public record LogReads(Connection connection, Sql sql) {
     meta(rows, Rendered.LIVE_META);
   }
 
-  /** Reads what {@link RevisionLog#bareRows} returns. */
+  /** Reads what {@link LogScans#bareRows} returns. */
   public List<@Nullable BareRow> bareRows(long[] ids) throws SQLException {
     Map<Long, BareRow> rows = new HashMap<>();
     if (ids.length > 0) {

@@ -7,7 +7,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Meta rows in memory, in the order of {@link RevisionLog#scan}. Not thread safe. */
+/** Meta rows in memory, in the order of {@link LogScans#scan}. Not thread safe. */
 public final class MetaRows {
   private final NavigableMap<MetaRow, MetaRow> rows =
       new TreeMap<>(
@@ -19,7 +19,7 @@ public final class MetaRows {
     MetaRows read = new MetaRows();
     log.scan(
         0,
-        new RevisionLog.ScanVisitor() {
+        new LogScans.ScanVisitor() {
           @Override
           public boolean head(Head head) {
             return true;

@@ -1,5 +1,6 @@
 package dev.rowan.dialects;
 
+import static dev.rowan.dialects.ScanContract.defragment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,12 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What every log must do that keeps a history. */
-public abstract class HistoryContract extends HistoryTimesContract {
-  private static final ByteString FIRST = ByteString.EMPTY;
-  private static final History.Keys ALL = range(FIRST, null);
-
-  /** The changes that a test appended, from revision 2 on. */
-  private List<LogRow> rows = List.of();
+public interface HistoryContract extends LogFixture {
+  ByteString FIRST = ByteString.EMPTY;
+  History.Keys ALL = range(FIRST, null);
 
   static ByteString bytes(String key) {
     return ByteString.copyFromUtf8(key);
@@ -29,25 +27,28 @@ public abstract class HistoryContract extends HistoryTimesContract {
     return new History.Keys(from, to, ByteString.EMPTY);
   }
 
+  private static List<LogRow> sample(Batches from) {
+    return List.of(
+        from.put("a", "a2"),
+        from.put("b", "b3"),
+        from.put("a", "a4"),
+        from.put("c", "c5"),
+        from.delete("b"),
+        from.put("a", ""),
+        from.put("a", "a8"));
+  }
+
   /** Appends changes of three keys, and compacts them. "b" is deleted, "c" has one row only. */
   private void appendAll() throws LogException {
-    rows =
-        List.of(
-            batches.put("a", "a2"),
-            batches.put("b", "b3"),
-            batches.put("a", "a4"),
-            batches.put("c", "c5"),
-            batches.delete("b"),
-            batches.put("a", ""),
-            batches.put("a", "a8"));
-    log.append(batches.next(rows));
-    log.append(batches.compact(8));
+    List<LogRow> rows = sample(batches());
+    log().append(batches().next(rows));
+    log().append(batches().compact(8));
   }
 
   /** Moves the rows that nobody can read at revision 8. */
   private History moveAll() throws LogException {
     appendAll();
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     history.move(ids(2, 3, 4, 6, 7), new long[] {4, 6, 7, 6, 8});
     return history;
   }
@@ -57,7 +58,7 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   private LogRow row(int revision) {
-    return rows.get(revision - 2);
+    return sample(new Batches(new Head(1, 1, -1, 0, 1))).get(revision - 2);
   }
 
   private BareRow bare(int revision) {
@@ -68,37 +69,24 @@ public abstract class HistoryContract extends HistoryTimesContract {
     return rows.stream().map(BareRow::of).toList();
   }
 
-  /** Appends the rows, and moves all of them. */
-  final History move(List<LogRow> all, long end) throws LogException {
-    log.append(batches.next(all));
-    History history = log.keepHistory(List.of());
-    int moved = 0;
-    while (moved < all.size()) {
-      List<LogRow> some = all.subList(moved, Math.min(all.size(), moved + 1000));
-      long[] ids = some.stream().mapToLong(LogRow::id).toArray();
-      moved += history.move(ids, Arrays.stream(ids).map(_ -> end).toArray());
-    }
-    return history;
-  }
-
   static List<BareRow> changes(History history) throws LogException {
     return history.changes(0, Long.MAX_VALUE, ALL, false, 100).rows();
   }
 
   @Test
-  void movedRowsLeaveTheLogAndStayInTheHistory() throws LogException {
+  default void movedRowsLeaveTheLogAndStayInTheHistory() throws LogException {
     History history = moveAll();
 
     long[] all = ids(2, 3, 4, 5, 6, 7, 8);
-    assertThat(log.rows(all)).containsExactly(null, null, null, row(5), null, null, row(8));
-    assertThat(log.bareRows(all)).containsExactly(null, null, null, bare(5), null, null, bare(8));
+    assertThat(log().rows(all)).containsExactly(null, null, null, row(5), null, null, row(8));
+    assertThat(log().bareRows(all)).containsExactly(null, null, null, bare(5), null, null, bare(8));
     assertThat(history.rows(all))
         .containsExactly(row(2), row(3), row(4), null, row(6), row(7), null);
-    assertThat(Loaded.from(log).rows()).hasSize(2);
+    assertThat(Loaded.from(log()).rows()).hasSize(2);
   }
 
   @Test
-  void rowIsTheStateOfItsKeyUntilItsEnd() throws LogException {
+  default void rowIsTheStateOfItsKeyUntilItsEnd() throws LogException {
     History history = moveAll();
 
     assertThat(history.at(1, ALL, 10).rows()).isEmpty();
@@ -112,7 +100,7 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void changesComeNewestFirstAndBetweenTwoIds() throws LogException {
+  default void changesComeNewestFirstAndBetweenTwoIds() throws LogException {
     History history = moveAll();
 
     assertThat(changes(history)).containsExactly(bare(7), bare(6), bare(4), bare(3), bare(2));
@@ -127,7 +115,7 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rangesBeginWithTheirFirstKeyAndEndBeforeTheLast() throws LogException {
+  default void rangesBeginWithTheirFirstKeyAndEndBeforeTheLast() throws LogException {
     History history = moveAll();
 
     assertThat(history.at(5, range(bytes("b"), null), 10).rows()).containsExactly(bare(3));
@@ -142,7 +130,7 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void changeLeadsToTheRowThatItReplaced() throws LogException {
+  default void changeLeadsToTheRowThatItReplaced() throws LogException {
     History history = moveAll();
     List<ByteString> keys = List.of(bytes("b"), bytes("a"), bytes("a"), bytes("a"), bytes("c"));
 
@@ -152,21 +140,21 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rowsWithoutAnEndAreNotKept() throws LogException {
+  default void rowsWithoutAnEndAreNotKept() throws LogException {
     appendAll();
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
 
     history.move(ids(2, 3, 4), new long[] {0, 6, 0});
 
     assertThat(changes(history)).containsExactly(bare(3));
-    assertThat(log.rows(ids(2, 3, 4))).containsExactly(null, null, null);
+    assertThat(log().rows(ids(2, 3, 4))).containsExactly(null, null, null);
     assertThat(history.state()).isEqualTo(new History.State(1, 3, List.of()));
     assertThatThrownBy(() -> history.move(new long[1001], new long[1001]))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void rowsThatAreGoneAreLeftOut() throws LogException {
+  default void rowsThatAreGoneAreLeftOut() throws LogException {
     History history = moveAll();
 
     history.move(ids(2, 3), new long[] {4, 6});
@@ -176,9 +164,9 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rowThatIsInNeitherTableIsAGapUpToItsEnd() throws LogException {
+  default void rowThatIsInNeitherTableIsAGapUpToItsEnd() throws LogException {
     appendAll();
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     long[] ids = {row(2).id(), row(3).id(), row(3).id() + 1, row(4).id()};
 
     assertThat(history.move(ids, new long[] {0, 6, 5, 7})).isEqualTo(4);
@@ -188,7 +176,7 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rowsExpireInTheOrderOfTheirEnds() throws LogException {
+  default void rowsExpireInTheOrderOfTheirEnds() throws LogException {
     History history = moveAll();
 
     assertThat(history.expire(3, 10)).isZero();
@@ -204,9 +192,9 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rowsThatComeWithOlderEndsMeanwhileExpireToo() throws LogException {
+  default void rowsThatComeWithOlderEndsMeanwhileExpireToo() throws LogException {
     appendAll();
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     history.move(ids(3, 6, 7), new long[] {6, 6, 8});
     assertThat(history.expire(8, 2)).isEqualTo(2);
 
@@ -218,51 +206,51 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void rowsThatWerePrunedAndNotKeptAreAGap() throws LogException {
+  default void rowsThatWerePrunedAndNotKeptAreAGap() throws LogException {
     appendAll();
-    log.prune(ids(4));
-    History history = log.keepHistory(List.of());
+    log().prune(ids(4));
+    History history = log().keepHistory(List.of());
     assertThat(history.state().completeFrom()).isEqualTo(8);
-    log.append(batches.next(batches.put("a", "9")));
-    log.append(batches.compact(9));
+    log().append(batches().next(batches().put("a", "9")));
+    log().append(batches().compact(9));
     history.move(ids(8), new long[] {9});
-    assertThat(log.keepHistory(List.of()).state().completeFrom()).isEqualTo(8);
+    assertThat(log().keepHistory(List.of()).state().completeFrom()).isEqualTo(8);
 
-    log.prune(ids(2)); // older than the rows that were moved
+    log().prune(ids(2)); // older than the rows that were moved
 
     assertThat(history.state().completeFrom()).isEqualTo(9);
   }
 
   @Test
-  void historyBeginsAgainWhenItKeepsKeysThatWereExcluded() throws LogException {
+  default void historyBeginsAgainWhenItKeepsKeysThatWereExcluded() throws LogException {
     appendAll();
     List<ByteString> some = List.of(bytes("a"), bytes("bc"));
     List<ByteString> more = List.of(bytes("b"), bytes("a"), bytes("ö"));
-    log.keepHistory(some).move(ids(2, 3), new long[] {0, 6});
+    log().keepHistory(some).move(ids(2, 3), new long[] {0, 6});
 
-    assertThat(log.keepHistory(some).state()).isEqualTo(new History.State(1, 3, some));
-    assertThat(log.keepHistory(more).state()).isEqualTo(new History.State(1, 3, more));
-    assertThat(log.keepHistory(some).state()).isEqualTo(new History.State(8, 3, some));
+    assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(1, 3, some));
+    assertThat(log().keepHistory(more).state()).isEqualTo(new History.State(1, 3, more));
+    assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(8, 3, some));
   }
 
   /** Such as an instance that runs without the option, and prunes a minute after the leader. */
   @Test
-  void rowsThatWereMovedBeforeAreNoGap() throws LogException {
+  default void rowsThatWereMovedBeforeAreNoGap() throws LogException {
     History history = moveAll();
     History.State before = history.state();
 
-    log.prune(ids(2, 3, 4));
-    log.prune(new long[0]);
+    log().prune(ids(2, 3, 4));
+    log().prune(new long[0]);
 
     assertThat(history.state()).isEqualTo(before);
   }
 
   /** Otherwise a step could take longer than a request may. */
   @Test
-  void stepThatDeletesLargeRowsEndsEarly() throws LogException {
+  default void stepThatDeletesLargeRowsEndsEarly() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
     List<LogRow> large =
-        IntStream.range(0, 8).mapToObj(i -> batches.put(bytes("big" + i), value)).toList();
+        IntStream.range(0, 8).mapToObj(i -> batches().put(bytes("big" + i), value)).toList();
     History history = move(large, 20);
 
     assertThat(history.expire(20, 100)).isEqualTo(6);
@@ -274,33 +262,33 @@ public abstract class HistoryContract extends HistoryTimesContract {
 
   /** Writes wait for it, and on a server it could take longer than a call may. */
   @Test
-  void stepThatMovesLargeRowsEndsEarly() throws LogException {
+  default void stepThatMovesLargeRowsEndsEarly() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
     List<LogRow> all = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      all.add(batches.put("small" + i, "1"));
+      all.add(batches().put("small" + i, "1"));
     }
     for (int i = 0; i < 8; i++) {
-      all.add(batches.put(bytes("large" + i), value));
+      all.add(batches().put(bytes("large" + i), value));
     }
-    log.append(batches.next(all));
-    History history = log.keepHistory(List.of());
+    log().append(batches().next(all));
+    History history = log().keepHistory(List.of());
     long[] ids = all.stream().mapToLong(LogRow::id).toArray();
     long[] ends = Arrays.stream(ids).map(_ -> 900).toArray();
     ends[1] = 0;
 
     assertThat(history.move(ids, ends)).isEqualTo(206);
 
-    assertThat(Loaded.from(log).rows()).hasSize(2);
+    assertThat(Loaded.from(log()).rows()).hasSize(2);
     assertThat(history.rows(new long[] {ids[205], ids[206]})).containsExactly(all.get(205), null);
   }
 
   @Test
-  void keysHoldEveryByteAndComeInTheirOrder() throws LogException {
+  default void keysHoldEveryByteAndComeInTheirOrder() throws LogException {
+    List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 256; i++) {
       ByteString key = ByteString.copyFrom(new byte[] {(byte) i, (byte) (i * 7)});
-      rows = new ArrayList<>(rows);
-      rows.add(batches.put(key, key));
+      rows.add(batches().put(key, key));
     }
     History history = move(rows, 900);
 
@@ -313,23 +301,23 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void keyThatNoIndexTakesIsNotKept() throws LogException {
+  default void keyThatNoIndexTakesIsNotKept() throws LogException {
     ByteString longest = ByteString.copyFrom(new byte[History.KEY_BYTES_MAX]);
-    LogRow kept = batches.put(longest, bytes("v"));
-    LogRow dropped = batches.put(longest.concat(bytes("k")), bytes("v"));
+    LogRow kept = batches().put(longest, bytes("v"));
+    LogRow dropped = batches().put(longest.concat(bytes("k")), bytes("v"));
 
     History history = move(List.of(kept, dropped), 9);
 
     assertThat(changes(history)).containsExactly(BareRow.of(kept));
-    assertThat(Loaded.from(log).rows()).isEmpty();
+    assertThat(Loaded.from(log()).rows()).isEmpty();
     assertThat(history.state().bytes()).isEqualTo(History.KEY_BYTES_MAX + 1);
   }
 
   @Test
-  void largeValuesAreKeptWhole() throws LogException {
+  default void largeValuesAreKeptWhole() throws LogException {
     byte[] value = new byte[3 << 19];
     Arrays.fill(value, (byte) 7);
-    LogRow row = batches.put(bytes("big"), ByteString.copyFrom(value));
+    LogRow row = batches().put(bytes("big"), ByteString.copyFrom(value));
 
     History history = move(List.of(row), 9);
 
@@ -338,46 +326,47 @@ public abstract class HistoryContract extends HistoryTimesContract {
   }
 
   @Test
-  void storeHasAHistoryOnceSomebodyKeepsOne() throws LogException {
+  default void storeHasAHistoryOnceSomebodyKeepsOne() throws LogException {
     appendAll();
-    assertThat(log.history()).isNull();
+    assertThat(log().history()).isNull();
     reopen();
-    assertThat(log.history()).isNull();
+    assertThat(log().history()).isNull();
 
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     history.move(ids(2), new long[] {4});
     History.State state = history.state();
     reopen();
 
-    History found = Objects.requireNonNull(log.history());
+    History found = Objects.requireNonNull(log().history());
     assertThat(changes(found)).containsExactly(bare(2));
     assertThat(found.state()).isEqualTo(state);
-    assertThat(log.keepHistory(List.of()).state()).isEqualTo(state);
-    assertThat(log.head()).isEqualTo(batches.head());
-    log.append(batches.next(batches.put("a", "9")));
-    assertThat(log.head()).isEqualTo(batches.head());
+    assertThat(log().keepHistory(List.of()).state()).isEqualTo(state);
+    assertThat(log().head()).isEqualTo(batches().head());
+    log().append(batches().next(batches().put("a", "9")));
+    assertThat(log().head()).isEqualTo(batches().head());
   }
 
   @Test
-  void sizeIsThatOfTheLogAlone() throws LogException {
+  default void sizeIsThatOfTheLogAlone() throws LogException {
     byte[] random = new byte[4096]; // some servers compress others
     new SplittableRandom(1).nextBytes(random);
     ByteString value = ByteString.copyFrom(random);
-    rows = IntStream.range(0, 2_000).mapToObj(i -> batches.put(bytes("k" + i), value)).toList();
-    log.append(batches.next(rows));
-    defragment(log);
+    List<LogRow> rows =
+        IntStream.range(0, 2_000).mapToObj(i -> batches().put(bytes("k" + i), value)).toList();
+    log().append(batches().next(rows));
+    defragment(log());
     awaitInUse(size -> size > 7_000_000);
 
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     for (int from = 0; from < rows.size(); from += 1000) {
       long[] ids = rows.subList(from, from + 1000).stream().mapToLong(LogRow::id).toArray();
       history.move(ids, Arrays.stream(ids).map(_ -> 5_000).toArray());
     }
-    defragment(log);
+    defragment(log());
 
     awaitInUse(size -> size < 1_000_000);
     while (history.expire(5_000, 1_000) > 0) {}
     awaitInUse(size -> size < 1_000_000);
-    assertThat(log.size().bytesInUse()).isPositive();
+    assertThat(log().size().bytesInUse()).isPositive();
   }
 }

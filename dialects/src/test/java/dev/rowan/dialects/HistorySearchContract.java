@@ -1,5 +1,9 @@
 package dev.rowan.dialects;
 
+import static dev.rowan.dialects.HistoryContract.bare;
+import static dev.rowan.dialects.HistoryContract.bytes;
+import static dev.rowan.dialects.HistoryContract.changes;
+import static dev.rowan.dialects.HistoryContract.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -12,8 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** How every log must search its history for keys. */
-public abstract class HistorySearchContract extends HistoryContract {
-  private static final long NEWEST = Long.MAX_VALUE;
+public interface HistorySearchContract extends LogFixture {
+  long NEWEST = Long.MAX_VALUE;
 
   private static Keys containing(ByteString part) {
     return new Keys(ByteString.EMPTY, null, part);
@@ -24,13 +28,13 @@ public abstract class HistorySearchContract extends HistoryContract {
   }
 
   @Test
-  void searchComparesBytes() throws LogException {
+  default void searchComparesBytes() throws LogException {
     ByteString odd = ByteString.copyFrom(new byte[] {0, (byte) 0xff, '%'});
     List<LogRow> rows =
         List.of(
-            batches.put(bytes("a").concat(odd).concat(bytes("web")), bytes("v")),
-            batches.put("b/WEB", "v"),
-            batches.put("web", "v"));
+            batches().put(bytes("a").concat(odd).concat(bytes("web")), bytes("v")),
+            batches().put("b/WEB", "v"),
+            batches().put("web", "v"));
     History history = move(rows, 9);
 
     assertThat(history.at(8, containing(bytes("web")), 10))
@@ -45,9 +49,9 @@ public abstract class HistorySearchContract extends HistoryContract {
 
   /** From 10,000 rows on, they are searched in another order. */
   @Test
-  void changesAreFoundAmongMany() throws LogException {
+  default void changesAreFoundAmongMany() throws LogException {
     List<LogRow> rows =
-        IntStream.range(0, 11_000).mapToObj(i -> batches.put("key" + i % 1000, "v")).toList();
+        IntStream.range(0, 11_000).mapToObj(i -> batches().put("key" + i % 1000, "v")).toList();
     History history = move(rows, 20_000);
     Keys some = range(bytes("key10"), bytes("key2"));
 
@@ -58,13 +62,13 @@ public abstract class HistorySearchContract extends HistoryContract {
 
   /** It names no key outside of the range, which the caller may not read. */
   @Test
-  void searchEndsEarlyAndSaysWhereToContinue() throws LogException {
+  default void searchEndsEarlyAndSaysWhereToContinue() throws LogException {
     int most = History.SEARCHED_MAX;
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < most + 2; i++) {
       String key = "k%05d.".formatted(i);
       // From the newest row on, the limit is at row 2, in the middle of a revision.
-      rows.add(i == 2 ? batches.sameRevision(rows.getLast(), key) : batches.put(key, ""));
+      rows.add(i == 2 ? batches().sameRevision(rows.getLast(), key) : batches().put(key, ""));
     }
     History history = move(rows, 30_000);
     Keys allButLast = new Keys(ByteString.EMPTY, rows.getLast().key(), bytes("0000."));

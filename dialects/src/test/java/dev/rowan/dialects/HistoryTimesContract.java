@@ -8,18 +8,18 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What every log must know of the times of its revisions. */
-public abstract class HistoryTimesContract extends ScanContract {
-  private static final Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
+public interface HistoryTimesContract extends LogFixture {
+  Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
 
   @Test
-  void timesAreKnownFromTheFirstStoredOneOn() throws LogException {
-    log.append(batches.next(batches.put("a", "2")));
-    History history = log.keepHistory(List.of());
-    log.append(batches.at(NOON, batches.put("a", "3"), batches.put("a", "4")));
-    log.append(batches.next(batches.put("a", "5")));
+  default void timesAreKnownFromTheFirstStoredOneOn() throws LogException {
+    log().append(batches().next(batches().put("a", "2")));
+    History history = log().keepHistory(List.of());
+    log().append(batches().at(NOON, batches().put("a", "3"), batches().put("a", "4")));
+    log().append(batches().next(batches().put("a", "5")));
     Instant later = NOON.plusSeconds(60);
-    log.append(batches.at(later, batches.put("a", "6")));
-    log.append(batches.at(NOON, batches.delete("a"))); // by a clock that went back
+    log().append(batches().at(later, batches().put("a", "6")));
+    log().append(batches().at(NOON, batches().delete("a"))); // by a clock that went back
     long noon = NOON.toEpochMilli();
 
     assertThat(history.times(new long[] {7, 2, 3, 5}))
@@ -37,10 +37,10 @@ public abstract class HistoryTimesContract extends ScanContract {
 
   /** If only keys were written that aren't kept, no row expires whose end is that late. */
   @Test
-  void historyBeginsWithTheOldestTimeThatIsLeft() throws LogException {
-    History history = log.keepHistory(List.of());
+  default void historyBeginsWithTheOldestTimeThatIsLeft() throws LogException {
+    History history = log().keepHistory(List.of());
     for (int i = 0; i < 4; i++) {
-      log.append(batches.at(NOON.plusSeconds(i), batches.put("a", "")));
+      log().append(batches().at(NOON.plusSeconds(i), batches().put("a", "")));
     }
 
     while (history.expire(4, 1) > 0) {}
@@ -52,19 +52,19 @@ public abstract class HistoryTimesContract extends ScanContract {
 
   /** For a while somebody served the store without keeping a history. */
   @Test
-  void timesAreUnknownForRevisionsThatGotNone() throws LogException {
-    log.keepHistory(List.of());
-    log.append(batches.at(NOON, batches.put("a", "2")));
+  default void timesAreUnknownForRevisionsThatGotNone() throws LogException {
+    log().keepHistory(List.of());
+    log().append(batches().at(NOON, batches().put("a", "2")));
     reopen();
-    assertThat(log.head()).isEqualTo(batches.head());
-    log.append(batches.atUnknownTime(batches.put("a", "3")));
-    log.append(batches.atUnknownTime(batches.put("a", "4")));
+    assertThat(log().head()).isEqualTo(batches().head());
+    log().append(batches().atUnknownTime(batches().put("a", "3")));
+    log().append(batches().atUnknownTime(batches().put("a", "4")));
     reopen();
-    assertThat(log.head()).isEqualTo(batches.head());
+    assertThat(log().head()).isEqualTo(batches().head());
 
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     Instant later = NOON.plus(Duration.ofDays(3));
-    log.append(batches.at(later, batches.put("a", "5")));
+    log().append(batches().at(later, batches().put("a", "5")));
 
     assertThat(history.times(new long[] {2, 3, 4, 5}))
         .containsExactly(NOON.toEpochMilli(), 0, 0, later.toEpochMilli());
@@ -75,16 +75,16 @@ public abstract class HistoryTimesContract extends ScanContract {
   }
 
   @Test
-  void timesInTheFutureBecomeUnknown() throws LogException {
-    History history = log.keepHistory(List.of());
-    log.append(batches.at(NOON, batches.put("a", "2")));
+  default void timesInTheFutureBecomeUnknown() throws LogException {
+    History history = log().keepHistory(List.of());
+    log().append(batches().at(NOON, batches().put("a", "2")));
     Instant wrong = Instant.now().plus(Duration.ofDays(3_650));
-    log.append(batches.at(wrong, batches.put("a", "3")));
-    log.append(batches.at(NOON.plusSeconds(9), batches.put("a", "4")));
+    log().append(batches().at(wrong, batches().put("a", "3")));
+    log().append(batches().at(NOON.plusSeconds(9), batches().put("a", "4")));
     assertThat(history.times(new long[] {4})).containsExactly(wrong.toEpochMilli());
 
     assertThat(history.expire(0, 10)).isZero();
-    log.append(batches.at(NOON.plusSeconds(60), batches.put("a", "5")));
+    log().append(batches().at(NOON.plusSeconds(60), batches().put("a", "5")));
 
     long noon = NOON.toEpochMilli();
     assertThat(history.times(new long[] {2, 3, 4, 5})).containsExactly(noon, 0, 0, noon + 60_000);
@@ -92,31 +92,31 @@ public abstract class HistoryTimesContract extends ScanContract {
   }
 
   @Test
-  void timesOfTheLastSecondBeforeARestartAreKnown() throws LogException {
-    log.keepHistory(List.of());
-    log.append(batches.at(NOON, batches.put("a", "2")));
-    log.append(batches.next(batches.put("a", "3")));
+  default void timesOfTheLastSecondBeforeARestartAreKnown() throws LogException {
+    log().keepHistory(List.of());
+    log().append(batches().at(NOON, batches().put("a", "2")));
+    log().append(batches().next(batches().put("a", "3")));
     reopen();
-    assertThat(log.head()).isEqualTo(batches.head());
+    assertThat(log().head()).isEqualTo(batches().head());
 
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
     long noon = NOON.toEpochMilli();
     assertThat(history.times(new long[] {2, 3})).containsExactly(noon, noon);
-    log.append(batches.at(NOON.plusSeconds(60), batches.put("a", "4")));
+    log().append(batches().at(NOON.plusSeconds(60), batches().put("a", "4")));
 
     assertThat(history.times(new long[] {2, 3, 4})).containsExactly(noon, noon, noon + 60_000);
     assertThat(history.revisionAt(NOON)).isEqualTo(3);
   }
 
   @Test
-  void timeWithoutRowsOrWithoutAHistoryIsIgnored() throws LogException {
-    log.append(batches.at(NOON, batches.put("a", "2")));
-    log.append(batches.atUnknownTime(batches.put("a", "3")));
-    History history = log.keepHistory(List.of());
-    log.append(batches.at(NOON));
-    log.append(batches.atUnknownTime(batches.put("a", "4")));
+  default void timeWithoutRowsOrWithoutAHistoryIsIgnored() throws LogException {
+    log().append(batches().at(NOON, batches().put("a", "2")));
+    log().append(batches().atUnknownTime(batches().put("a", "3")));
+    History history = log().keepHistory(List.of());
+    log().append(batches().at(NOON));
+    log().append(batches().atUnknownTime(batches().put("a", "4")));
 
     assertThat(history.times(new long[] {2, 3, 4})).containsExactly(0, 0, 0);
-    assertThat(log.head()).isEqualTo(batches.head());
+    assertThat(log().head()).isEqualTo(batches().head());
   }
 }

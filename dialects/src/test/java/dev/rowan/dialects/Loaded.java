@@ -11,7 +11,7 @@ public record Loaded(Head head, List<LogRow> rows, List<MetaRow> meta) {
     List<MetaRow> meta = new ArrayList<>();
     Head head =
         log.load(
-            new RevisionLog.LoadVisitor() {
+            new CommitLog.LoadVisitor() {
               @Override
               public void meta(MetaRow row) {
                 meta.add(row);

@@ -74,7 +74,7 @@ final class Measure {
     long start = System.nanoTime();
     long[] rows = {0};
     log.load(
-        new RevisionLog.LoadVisitor() {
+        new CommitLog.LoadVisitor() {
           @Override
           public void meta(MetaRow row) {}
 

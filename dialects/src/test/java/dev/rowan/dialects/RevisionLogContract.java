@@ -5,18 +5,55 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.RevisionLog.Changes;
-import dev.rowan.dialects.RevisionLog.LogSize;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What every log must do, in any database. */
-public abstract class RevisionLogContract extends HistorySearchContract {
+public abstract class RevisionLogContract<L extends RevisionLog>
+    implements ScanContract, HistoryContract, HistoryTimesContract, HistorySearchContract {
   private static final Duration BACKWARDS_MAX = Duration.ofSeconds(30);
+
+  protected L log;
+
+  protected Batches batches;
+
+  @Override
+  public abstract L open() throws LogException;
+
+  @BeforeEach
+  void openFresh() throws LogException {
+    log = open();
+    batches = new Batches(log.head());
+  }
+
+  @AfterEach
+  void closeAtEnd() {
+    log.close();
+  }
+
+  @Override
+  public final void reopen() throws LogException {
+    log.close();
+    log = open();
+  }
+
+  @Override
+  public final L log() {
+    return log;
+  }
+
+  @Override
+  public final Batches batches() {
+    return batches;
+  }
 
   @Test
   void freshLogStandsAtRevisionOne() throws LogException {
@@ -25,17 +62,6 @@ public abstract class RevisionLogContract extends HistorySearchContract {
     assertThat(head).isEqualTo(new Head(1, 1, -1, 0, head.clusterId()));
     assertThat(head.clusterId()).isNotZero();
     assertThat(Loaded.from(log).rows()).isEmpty();
-  }
-
-  @Test
-  void instanceThatAnnouncesItselfLivesUntilItLeaves() throws LogException {
-    InstanceRow self =
-        new InstanceRow(Long.MIN_VALUE, -1, "a \u00e9", List.of("http://a:1", "http://b"));
-
-    assertThat(log.announce(self)).containsExactly(self);
-    assertThat(log.announce(self)).containsExactly(self);
-    log.leave(self);
-    assertThat(log.announce(self)).containsExactly(self);
   }
 
   @Test
@@ -266,12 +292,12 @@ public abstract class RevisionLogContract extends HistorySearchContract {
 
   @Test
   void pruningTakesABoundedNumberOfRows() throws LogException {
-    long[] many = LongStream.range(0, RevisionLog.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
+    long[] many = LongStream.range(0, LogUpkeep.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
 
     log.prune(many);
     log.prune(new long[0]);
 
-    assertThatThrownBy(() -> log.prune(new long[RevisionLog.PRUNE_ROWS_MAX + 1]))
+    assertThatThrownBy(() -> log.prune(new long[LogUpkeep.PRUNE_ROWS_MAX + 1]))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

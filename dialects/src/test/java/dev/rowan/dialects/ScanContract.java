@@ -2,74 +2,48 @@ package dev.rowan.dialects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongPredicate;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What every log must do when it is scanned or defragmented. */
-public abstract class ScanContract {
-  protected RevisionLog log;
-  protected Batches batches;
-
-  /** Opens the log of this test. Every call opens the same log. */
-  protected abstract RevisionLog open() throws LogException;
-
-  @BeforeEach
-  void openFresh() throws LogException {
-    log = open();
-    batches = new Batches(log.head());
-  }
-
-  @AfterEach
-  void closeAtEnd() {
-    log.close();
-  }
-
-  protected final void reopen() throws LogException {
-    log.close();
-    log = open();
-  }
+public interface ScanContract extends LogFixture {
 
   @Test
-  void scanGivesHeadMetaAndRowsOfARange() throws LogException {
+  default void scanGivesHeadMetaAndRowsOfARange() throws LogException {
     MetaRow second = new MetaRow("lease", ByteString.copyFromUtf8("2"), ByteString.EMPTY);
     MetaRow first = new MetaRow("alarm", ByteString.copyFromUtf8("3"), ByteString.EMPTY);
     MetaRow gone = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
-    log.append(batches.withMeta(second, first, gone));
-    log.append(batches.withMeta(new MetaRow("lease", gone.id(), null)));
+    log().append(batches().withMeta(second, first, gone));
+    log().append(batches().withMeta(new MetaRow("lease", gone.id(), null)));
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      rows.add(i % 10 == 9 ? batches.delete("key") : batches.put("key", "value" + i));
+      rows.add(i % 10 == 9 ? batches().delete("key") : batches().put("key", "value" + i));
     }
-    log.append(batches.next(rows));
+    log().append(batches().next(rows));
 
-    Scanned whole = Scanned.from(log);
-    Scanned part = Scanned.from(log, rows.get(170).id(), () -> true);
-    Scanned declined = Scanned.from(log, Long.MAX_VALUE, () -> false);
+    Scanned whole = Scanned.from(log());
+    Scanned part = Scanned.from(log(), rows.get(170).id(), () -> true);
+    Scanned declined = Scanned.from(log(), Long.MAX_VALUE, () -> false);
 
-    assertThat(whole).isEqualTo(new Scanned(batches.head(), List.of(first, second), rows));
+    assertThat(whole).isEqualTo(new Scanned(batches().head(), List.of(first, second), rows));
     assertThat(part.rows()).isEqualTo(rows.subList(0, 171));
-    assertThat(declined).isEqualTo(new Scanned(batches.head(), List.of(), List.of()));
+    assertThat(declined).isEqualTo(new Scanned(batches().head(), List.of(), List.of()));
   }
 
   @Test
-  void scanSeesNothingOfWhatHappensMeanwhile() throws LogException {
+  default void scanSeesNothingOfWhatHappensMeanwhile() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      rows.add(batches.put("key" + i, "value"));
+      rows.add(batches().put("key" + i, "value"));
     }
-    log.append(batches.next(rows));
-    Head before = batches.head();
-    LogRow later = batches.put("later", "value");
-    Batch meanwhile = batches.next(later);
+    log().append(batches().next(rows));
+    Head before = batches().head();
+    LogRow later = batches().put("later", "value");
+    Batch meanwhile = batches().next(later);
     long[] pruned = {rows.get(0).id(), rows.get(150).id()};
     Scanned.Collecting collecting =
         new Scanned.Collecting(() -> true) {
@@ -82,16 +56,16 @@ public abstract class ScanContract {
           }
         };
 
-    log.scan(Long.MAX_VALUE, collecting);
+    log().scan(Long.MAX_VALUE, collecting);
 
     assertThat(collecting.scanned()).isEqualTo(new Scanned(before, List.of(), rows));
-    assertThat(log.rows(new long[] {pruned[0], later.id()})).containsExactly(null, later);
+    assertThat(log().rows(new long[] {pruned[0], later.id()})).containsExactly(null, later);
   }
 
   private void change(Batch batch, long[] pruned) {
     try {
-      log.append(batch);
-      log.prune(pruned);
+      log().append(batch);
+      log().prune(pruned);
     } catch (LogException e) {
       throw new AssertionError(e);
     }
@@ -99,86 +73,82 @@ public abstract class ScanContract {
 
   /** An exception of the visitor doesn't affect the next scan. */
   @Test
-  void scanThatIsBrokenOffLeavesNothingBehind() throws LogException {
-    LogRow row = batches.put("a", "1");
-    log.append(batches.next(row));
+  default void scanThatIsBrokenOffLeavesNothingBehind() throws LogException {
+    LogRow row = batches().put("a", "1");
+    log().append(batches().next(row));
     for (int i = 0; i < 10; i++) {
-      RevisionLog.ScanVisitor failing =
+      LogScans.ScanVisitor failing =
           new Scanned.Collecting(() -> true) {
             @Override
             public void row(LogRow failed) {
               throw new IllegalArgumentException("enough");
             }
           };
-      assertThatThrownBy(() -> log.scan(Long.MAX_VALUE, failing)).hasMessage("enough");
+      assertThatThrownBy(() -> log().scan(Long.MAX_VALUE, failing)).hasMessage("enough");
     }
 
-    LogRow second = batches.put("b", "1");
-    log.append(batches.next(second));
-    assertThat(Scanned.from(log).rows()).containsExactly(row, second);
+    LogRow second = batches().put("b", "1");
+    log().append(batches().next(second));
+    assertThat(Scanned.from(log()).rows()).containsExactly(row, second);
   }
 
   /** CFG-4: a server that stops doesn't wait for hashes and snapshots. */
   @Test
-  void interruptionEndsAScanAndRejectsLaterOnes() throws LogException {
-    LogRow row = batches.put("a", "1");
-    log.append(batches.next(row, batches.put("b", "1")));
-    RevisionLog.ScanVisitor interrupting =
+  default void interruptionEndsAScanAndRejectsLaterOnes() throws LogException {
+    LogRow row = batches().put("a", "1");
+    log().append(batches().next(row, batches().put("b", "1")));
+    LogScans.ScanVisitor interrupting =
         new Scanned.Collecting(() -> true) {
           @Override
           public void row(LogRow scanned) {
-            log.interrupt();
+            log().interrupt();
           }
         };
 
-    assertThatThrownBy(() -> log.scan(Long.MAX_VALUE, interrupting))
+    assertThatThrownBy(() -> log().scan(Long.MAX_VALUE, interrupting))
         .isInstanceOf(LogException.Unavailable.class);
 
-    assertThatThrownBy(() -> Scanned.from(log)).isInstanceOf(LogException.Unavailable.class);
-    assertThatThrownBy(() -> Loaded.from(log)).isInstanceOf(LogException.Unavailable.class);
-    assertThatThrownBy(log::defragment).isInstanceOf(LogException.Unavailable.class);
-    log.append(batches.next(batches.put("c", "1")));
-    assertThat(log.head()).isEqualTo(batches.head());
-    assertThat(log.rows(new long[] {row.id()})).containsExactly(row);
+    assertThatThrownBy(() -> Scanned.from(log())).isInstanceOf(LogException.Unavailable.class);
+    assertThatThrownBy(() -> Loaded.from(log())).isInstanceOf(LogException.Unavailable.class);
+    assertThatThrownBy(log()::defragment).isInstanceOf(LogException.Unavailable.class);
+    log().append(batches().next(batches().put("c", "1")));
+    assertThat(log().head()).isEqualTo(batches().head());
+    assertThat(log().rows(new long[] {row.id()})).containsExactly(row);
   }
 
   @Test
-  void spaceOfPrunedRowsIsFreeOnceDefragmented() throws LogException {
+  default void spaceOfPrunedRowsIsFreeOnceDefragmented() throws LogException {
     byte[] value = new byte[1024];
     Arrays.fill(value, (byte) 'v');
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 8_000; i++) {
-      rows.add(batches.put(ByteString.copyFromUtf8("key" + i), ByteString.copyFrom(value)));
+      rows.add(batches().put(ByteString.copyFromUtf8("key" + i), ByteString.copyFrom(value)));
     }
-    log.append(batches.next(rows));
-    defragment(log);
+    log().append(batches().next(rows));
+    defragment(log());
     awaitInUse(size -> size > 7_000_000);
-    for (int from = 0; from < rows.size(); from += RevisionLog.PRUNE_ROWS_MAX) {
+    for (int from = 0; from < rows.size(); from += LogUpkeep.PRUNE_ROWS_MAX) {
       // One row in ten stays, so that no page becomes empty by itself.
-      log.prune(
-          rows.subList(from, from + RevisionLog.PRUNE_ROWS_MAX).stream()
-              .mapToLong(LogRow::id)
-              .filter(id -> RowId.revision(id) % 10 != 0)
-              .toArray());
+      log()
+          .prune(
+              rows.subList(from, from + LogUpkeep.PRUNE_ROWS_MAX).stream()
+                  .mapToLong(LogRow::id)
+                  .filter(id -> RowId.revision(id) % 10 != 0)
+                  .toArray());
     }
 
-    defragment(log);
+    defragment(log());
 
     awaitInUse(size -> size < 3_000_000);
     List<LogRow> kept = rows.stream().filter(row -> RowId.revision(row.id()) % 10 == 0).toList();
-    assertThat(Scanned.from(log).rows()).isEqualTo(kept);
-    LogRow next = batches.put("next", "1");
-    log.append(batches.next(next));
-    assertThat(log.rows(new long[] {next.id()})).containsExactly(next);
+    assertThat(Scanned.from(log()).rows()).isEqualTo(kept);
+    LogRow next = batches().put("next", "1");
+    log().append(batches().next(next));
+    assertThat(log().rows(new long[] {next.id()})).containsExactly(next);
   }
 
   /** Defragments the whole log. */
-  public static void defragment(RevisionLog log) throws LogException {
+  static void defragment(RevisionLog log) throws LogException {
     while (log.defragment()) {}
-  }
-
-  /** A database may update its statistics later. */
-  protected final void awaitInUse(LongPredicate expected) {
-    await().atMost(Duration.ofSeconds(60)).until(() -> expected.test(log.size().bytesInUse()));
   }
 }

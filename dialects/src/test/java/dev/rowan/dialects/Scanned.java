@@ -1,6 +1,6 @@
 package dev.rowan.dialects;
 
-import dev.rowan.dialects.RevisionLog.ScanVisitor;
+import dev.rowan.dialects.LogScans.ScanVisitor;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -28,7 +28,4 @@ public interface PeerTls {
 
   /** Reports a handshake with a host that failed, on either side. */
   default void failed(String host, Throwable cause) {}
-
-  /** Contexts that never change. */
-  record Fixed(SslContext server, SslContext client) implements PeerTls {}
 }

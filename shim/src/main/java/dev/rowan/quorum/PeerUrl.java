@@ -1,8 +1,8 @@
 package dev.rowan.quorum;
 
+import dev.rowan.base.etcd.PeerUrls;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.store.cluster.PeerUrls;
 import dev.rowan.support.HostAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -15,7 +15,7 @@ import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
-import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,6 +75,7 @@ public final class Quorum {
    * @param file of this member's data
    * @param stopAsked completed when the process must stop
    * @throws StartException if this process can't be a member; the message says why
+   * @throws LogException.Corrupt if the file is {@linkplain #damaged damaged}, or another program's
    */
   public static Quorum open(QuorumConfig config, Path file, CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
@@ -99,10 +100,8 @@ public final class Quorum {
         }
       }
       return quorum;
-    } catch (RaftException.DamagedLog | LogException.Corrupt e) {
-      // Without a member's folder, the file may be another program's, and so may the directory.
-      String advice = Files.exists(config.folder()) ? replacement(config) : "";
-      throw new StartException(e.getMessage() + advice, e);
+    } catch (RaftException.DamagedLog e) {
+      throw damaged(config, e);
     } catch (LogException.Conflict e) {
       throw new StartException(
           e.getMessage()
@@ -131,6 +130,13 @@ public final class Quorum {
     if (raft.start() == RaftConfig.Start.NEW && folder.first().isEmpty()) {
       var _ = folder.give(config.beginner(), config.members());
     }
+  }
+
+  /** Reports that a member's data is damaged. */
+  public static StartException damaged(QuorumConfig config, Exception cause) {
+    // Without a member's folder, the file may be another program's, and so may the directory.
+    String advice = Files.exists(config.folder()) ? replacement(config) : "";
+    return new StartException(cause.getMessage() + advice, cause);
   }
 
   /** Advice for a member whose data is damaged. */
@@ -249,7 +255,7 @@ public final class Quorum {
   }
 
   /** Starts to forward commands to the leader, and to accept them from other members. */
-  void serve(Sequencer sequencer, Identity identity, Duration requestTimeout) {
+  void serve(CommandQueue sequencer, Identity identity, Duration requestTimeout) {
     relay.serve(sequencer, identity, carrier(PeerExchange.Kind.COMMANDS), requestTimeout);
   }
 

@@ -4,13 +4,13 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.quorum.members.QuorumMembers;
 import dev.rowan.store.Cluster;
-import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,14 +45,14 @@ public final class QuorumCluster implements Cluster {
   public void join(RevisionLog log) {}
 
   @Override
-  public Role role(StoreState state, Threads threads) {
+  public Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads) {
     members = quorum.members(clientUrls, requestTimeout, threads.timer);
-    identity = members.identity(state.head().clusterId());
+    identity = members.identity(clusterId);
     return new Role(identity, members.leadership(), true);
   }
 
   @Override
-  public void start(Sequencer sequencer, Threads threads, Metrics metrics) {
+  public void start(CommandQueue sequencer, Threads threads, Metrics metrics) {
     quorum.bind(metrics);
     quorum.serve(sequencer, Objects.requireNonNull(identity), requestTimeout);
     members().start(threads::every);
@@ -70,5 +70,10 @@ public final class QuorumCluster implements Cluster {
   @Override
   public boolean expiresHistory() {
     return true;
+  }
+
+  /** See {@link Quorum#handOver}. */
+  public void handOver() throws InterruptedException {
+    quorum.handOver();
   }
 }

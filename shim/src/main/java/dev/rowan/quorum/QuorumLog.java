@@ -3,14 +3,21 @@ package dev.rowan.quorum;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans.ScanVisitor;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.sqlite.FileReads;
 import dev.rowan.dialects.sqlite.MemberFile;
+import dev.rowan.dialects.sqlite.MemberHistory;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.members.Membership;
@@ -47,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Pruning and defragmenting concern this member's file alone.
  */
-public final class QuorumLog implements RevisionLog {
+public final class QuorumLog implements SharedLog {
   /** Entries of one batch in flight at a time. Far below Raft's limit of waiting proposals. */
   private static final int PARTS_AHEAD = 4;
 
@@ -132,11 +139,6 @@ public final class QuorumLog implements RevisionLog {
     return true;
   }
 
-  @Override
-  public boolean shared() {
-    return true;
-  }
-
   private void checkOpen() {
     if (closed) {
       throw new IllegalStateException("the log is closed");
@@ -159,11 +161,6 @@ public final class QuorumLog implements RevisionLog {
     } catch (InterruptedException e) {
       throw new LogException.Unavailable(doing, interrupted(doing, e));
     }
-  }
-
-  /** The head of this member's file, which may be behind the quorum's. */
-  Head ownHead() {
-    return machine.head();
   }
 
   @Override
@@ -315,12 +312,12 @@ public final class QuorumLog implements RevisionLog {
   @Override
   public History keepHistory(List<ByteString> excluded) throws LogException {
     file.keepHistory(excluded);
-    return new QuorumHistory(file, machine, reads);
+    return new MemberHistory(file, machine::move);
   }
 
   @Override
   public @Nullable History history() {
-    return file.log().history() == null ? null : new QuorumHistory(file, machine, reads);
+    return file.log().history() == null ? null : new MemberHistory(file, machine::move);
   }
 
   @Override

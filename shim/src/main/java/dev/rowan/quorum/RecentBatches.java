@@ -2,10 +2,10 @@ package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog.Changes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -14,7 +14,6 @@ import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.continuous.Backups;
 import dev.rowan.backup.continuous.MissingBackup;
-import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
@@ -26,12 +25,9 @@ import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.net.grpc.PortConfig;
 import dev.rowan.net.tls.TlsContexts;
-import dev.rowan.quorum.Quorum;
-import dev.rowan.quorum.QuorumCluster;
+import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.store.Cluster;
-import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -131,16 +127,11 @@ public final class Server implements AutoCloseable {
     ThreadFactory storeThreads =
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
     Host host = new Host(storeThreads, MemoryBudget.ofHeap(), metrics, loops::current, failed);
-    if (!config.isOn(Flag.BEGIN_EMPTY)) {
-      EtcdRestore.complete(config.endpoint(), config.quorum());
-    }
-    Quorum quorum = openQuorum(config, starting, stopAsked, failed);
-    Cluster cluster = cluster(config, quorum);
-    Store store =
-        parts.add(load(new Opening(config, host, cluster, starting, stopAsked), config, quorum));
+    Mode mode = mode(config);
+    Store store = parts.add(load(mode, new Opening(config, host, starting, stopAsked)));
     store.start();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
-      store.maintenance().quota().warnIfLargerThanVolume(file);
+      warnIfLargerThanVolume(store.status().getDbSizeQuota(), file);
     }
     BackupConfig backup = config.backup();
     // It closes after the port, so it uploads the last acknowledged write.
@@ -151,7 +142,7 @@ public final class Server implements AutoCloseable {
     if (backup == null) {
       MissingBackup.watch(store, config.endsBackup(), metrics.register());
     }
-    var made = new Services(store, cluster, config, host, backups);
+    var made = new Services(store, mode, config, host, backups);
     services.addAll(made.all());
     addLockAndElection(config, made);
     Gateway gateway = gateway(config, tracers, threads);
@@ -166,16 +157,11 @@ public final class Server implements AutoCloseable {
     if (reusePort) {
       listen(port, addresses, monitors);
     }
-    if (quorum != null) {
-      // This runs first at a stop, so that the next leader takes over calls that still run.
-      parts.add(quorum::handOver);
-    }
-    if (cluster instanceof QuorumCluster member) {
-      // As in etcd, a member is ready once it counts as started: installers then add the next one.
-      CompletableFuture.anyOf(member.members().published(), stopAsked, removed)
-          .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
-          .join();
-    }
+    parts.add(mode::handOver);
+    // As in etcd, a member is ready once it counts as started: installers then add the next one.
+    CompletableFuture.anyOf(mode.announced(), stopAsked, removed)
+        .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
+        .join();
   }
 
   private static Metrics metrics(ServerConfig config) {
@@ -199,38 +185,36 @@ public final class Server implements AutoCloseable {
     var _ = port.serve(addresses.metrics(), monitors);
   }
 
-  private @Nullable Quorum openQuorum(
-      ServerConfig config,
-      StartPages starting,
-      CompletableFuture<Void> stopAsked,
-      Consumer<Throwable> failed)
-      throws StartException {
-    if (config.quorum() == null) {
-      return null;
-    }
-    starting.reached(StartPages.Stage.MEMBERS);
-    // The options reject a quorum over anything but a file.
-    Endpoint.Sqlite endpoint = (Endpoint.Sqlite) config.endpoint();
+  private Mode mode(ServerConfig config) {
+    QuorumConfig quorum = config.quorum();
+    return quorum == null
+        ? new DatabaseMode(config, () -> advertised(config))
+        : new QuorumMode(config, quorum, () -> advertised(config), () -> removed.complete(null));
+  }
+
+  private static Store load(Mode mode, Opening opening) throws StartException {
     try {
-      if (!config.isOn(Flag.BEGIN_EMPTY)) {
-        Predecessor.check(config.quorum(), endpoint);
-      }
-      Quorum quorum = Quorum.open(config.quorum(), endpoint.file(), stopAsked);
-      quorum.whenEnded(() -> removed.complete(null), failed);
-      return quorum;
-    } catch (StartException e) {
-      throw Predecessor.explain(e, config.quorum(), endpoint);
+      return mode.open(opening);
     } catch (LogException e) {
-      throw unusable(config.endpoint(), e);
+      String message =
+          opening.config().endpoint() instanceof Endpoint.Sqlite(Path file)
+              ? Predecessor.explain(e, file)
+              : String.valueOf(e.getMessage());
+      throw new StartException(message, e);
     }
   }
 
-  private static StartException unusable(Endpoint endpoint, LogException e) {
-    String message =
-        endpoint instanceof Endpoint.Sqlite(Path file)
-            ? Predecessor.explain(e, file)
-            : String.valueOf(e.getMessage());
-    return new StartException(message, e);
+  /** Warns if a file would fill its volume before the quota raises the alarm. */
+  private static void warnIfLargerThanVolume(long quotaBytes, Path file) {
+    long room = file.toFile().getUsableSpace() + file.toFile().length();
+    if (quotaBytes > room) {
+      LOG.atWarn()
+          .addKeyValue("quotaBytes", quotaBytes)
+          .addKeyValue("roomBytes", room)
+          .log(
+              "the volume has less room than the quota, and a full volume can't be compacted."
+                  + " Set --quota-backend-bytes to half of the room, or enlarge the volume");
+    }
   }
 
   /** Adds two services that call the other ones, with their caller's credentials. */
@@ -272,24 +256,6 @@ public final class Server implements AutoCloseable {
         config.limits(),
         config.keepalive(),
         ClientPort.BEGIN_MAX);
-  }
-
-  private Cluster cluster(ServerConfig config, @Nullable Quorum quorum) {
-    if (quorum != null) {
-      return new QuorumCluster(quorum, () -> advertised(config), config.timing().requestTimeout());
-    }
-    ServerConfig.Addresses addresses = config.addresses();
-    List<URI> urls = addresses.advertise().isEmpty() ? addresses.listen() : addresses.advertise();
-    return new InstanceCluster(config.name(), urls.toString(), () -> advertised(config));
-  }
-
-  private static Store load(Opening opening, ServerConfig config, @Nullable Quorum quorum)
-      throws StartException {
-    try {
-      return quorum == null ? opening.open() : opening.read(quorum.log());
-    } catch (LogException e) {
-      throw unusable(config.endpoint(), e);
-    }
   }
 
   /**

@@ -3,12 +3,12 @@ package dev.rowan.store;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /**
  * The other processes that serve the same store, and how work is shared with them. {@link Store}
@@ -20,11 +20,16 @@ public interface Cluster {
    */
   void join(RevisionLog log) throws LogException;
 
-  /** Makes this process' role, once the log is read. */
-  Role role(StoreState state, Threads threads);
+  /**
+   * Makes this process' role, once the log is read.
+   *
+   * @param newestTerm that of the instance that started last
+   * @param position up to which the store has read the log
+   */
+  Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads);
 
   /** Connects the sequencer before it starts, and starts the cluster's periodic work. */
-  void start(Sequencer sequencer, Threads threads, Metrics metrics);
+  void start(CommandQueue sequencer, Threads threads, Metrics metrics);
 
   /** Removes this process from the live instances. Ignores a failure. Blocks. */
   void leave();

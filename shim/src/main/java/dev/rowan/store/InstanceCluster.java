@@ -1,15 +1,16 @@
 package dev.rowan.store;
 
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.apply.StoreState;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.cluster.InstanceLeadership;
 import dev.rowan.store.cluster.Instances;
 import dev.rowan.store.commit.LogPoller;
-import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
@@ -43,27 +44,37 @@ public final class InstanceCluster implements Cluster {
     this.clientUrls = clientUrls;
   }
 
-  /** The live instances, once this one has joined. */
-  public Instances instances() {
+  private Instances instances() {
     return Objects.requireNonNull(instances);
+  }
+
+  /** The live instances as of the last query, in the order in which they joined. */
+  public List<InstanceRow> living() {
+    return instances().living();
+  }
+
+  /** Queries the live instances. Blocks on the database. */
+  public List<InstanceRow> announce() throws LogException {
+    return instances().announce();
   }
 
   @Override
   public void join(RevisionLog log) throws LogException {
-    memberId = Identity.memberId(log.head().clusterId(), log.shared() ? name + place : name);
-    instances = Instances.join(log, memberId, name, clientUrls);
+    SharedLog shared = log instanceof SharedLog others ? others : null;
+    memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + place : name);
+    instances = Instances.join(shared, memberId, name, clientUrls);
   }
 
   @Override
-  public Role role(StoreState state, Threads threads) {
-    term = state.newestTerm() + 1;
-    Identity identity = Identity.of(state.head().clusterId(), memberId, term);
-    LongSupplier position = () -> state.index().view().position();
+  public Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads) {
+    term = newestTerm + 1;
+    Identity identity = Identity.of(clusterId, memberId, term);
+
     return new Role(identity, new InstanceLeadership(identity, instances(), position), false);
   }
 
   @Override
-  public void start(Sequencer sequencer, Threads threads, Metrics metrics) {
+  public void start(CommandQueue sequencer, Threads threads, Metrics metrics) {
     Registrar register = metrics.register();
     register.counter(
         "Always 0 without a quorum.", () -> 0, "etcd_server_heartbeat_send_failures_total");

@@ -1,104 +1,104 @@
 package dev.rowan.store;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Version;
-import dev.rowan.dialects.History;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Change;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.apply.CommitListener;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.CompactionResponse;
+import dev.rowan.proto.etcdserverpb.DefragmentResponse;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeResponse;
+import dev.rowan.proto.etcdserverpb.DowngradeInfo;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
+import dev.rowan.proto.etcdserverpb.HashKVResponse;
+import dev.rowan.proto.etcdserverpb.HashResponse;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
+import dev.rowan.proto.etcdserverpb.LeaseLeasesResponse;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.PutResponse;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
+import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.apply.ValueCache;
-import dev.rowan.store.auth.AuthCommand;
-import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.auth.Caller;
-import dev.rowan.store.auth.SimpleTokens;
-import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.commit.LeaseExpiry;
-import dev.rowan.store.commit.LogPoller;
-import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.commit.Sequencer;
-import dev.rowan.store.compaction.AutoCompaction;
-import dev.rowan.store.compaction.Pruner;
-import dev.rowan.store.history.HistoryConfig;
-import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.history.HistoryStore;
-import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.PacedJob;
+import dev.rowan.store.host.Readers;
 import dev.rowan.store.host.Threads;
-import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.maintenance.CompactionHashes;
-import dev.rowan.store.maintenance.Defragmenter;
-import dev.rowan.store.maintenance.HashCalls;
-import dev.rowan.store.maintenance.LongTasks;
-import dev.rowan.store.maintenance.Maintenance;
-import dev.rowan.store.maintenance.Quota;
-import dev.rowan.store.maintenance.StoreSize;
-import dev.rowan.store.resources.ResourceSizes;
-import dev.rowan.store.resources.ResourceWrites;
-import dev.rowan.store.resources.Resources;
-import dev.rowan.store.watch.WatchHub;
-import dev.rowan.store.watch.WatchedStore;
-import dev.rowan.telemetry.metrics.Registrar;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.Origin;
+import dev.rowan.store.model.PruningHold;
+import dev.rowan.store.model.StoreView;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Credentials;
+import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.store.request.WatchFrame;
+import dev.rowan.store.watch.WatchRequests;
+import dev.rowan.telemetry.metrics.ResourceMetrics;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An etcd store over a revision log: keys, leases, users, alarms, watches and the history. Several
- * stores may run in one JVM, and none notices another one's failure. One thread opens and closes
- * it; any thread may call the rest.
+ * etcd's operations over a revision log. Several stores may run in one JVM, and none notices
+ * another one's failure. One thread opens and closes a store; any thread may call the rest.
+ *
+ * <p>No operation waits. Its response or its {@link EtcdException} goes to the reply, which must
+ * not block. The response to a write comes once the write is durable and visible to readers.
  *
  * <pre>
  * try (Store store = Store.open(log, StoreConfig.DEFAULTS, host)) {
- *   store.submit(new Command.Put(request), Caller.INTERNAL, reply);
+ *   store.put(request, Credentials.SERVER, reply);
  * }
  * </pre>
  */
 public final class Store implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+  /** The meta bucket of {@link #backupNotes}. */
+  public static final String BACKUP_BUCKET = StoreState.BACKUP_BUCKET;
 
-  /** Time for the answers of calls that are aborted at a stop. */
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
+  final StoreParts parts;
+  private final RequestChecks checks;
+  private final Authenticator authenticator;
+  private final KvReads reads;
 
-  /** Shortest time between two measurements of the store's size. */
-  private static final Duration SIZE_PERIOD = Duration.ofSeconds(1);
-
-  private final RevisionLog log;
-  private final StoreConfig config;
-  private final Host host;
-  private final Cluster cluster;
-  private final StoreState state;
-  private final Threads threads;
-  private final Deadlines deadlines = new Deadlines();
-  private final Cluster.Role role;
-  private final Sequencer sequencer;
-  private final ReadGate gate;
-  private final LogPoller poller;
-  private final WatchHub hub;
-  private final CompactionHashes compactionHashes;
-  private final Pruner pruner;
-  private final Maintenance maintenance;
-  private final HistoryStore history;
-  private final Resources resources;
-  private final List<CommitListener> subscribers = new CopyOnWriteArrayList<>();
-
-  /** Ends a subscription. */
-  public interface Subscription extends AutoCloseable {
-    @Override
-    void close();
+  private Store(StoreParts parts, StoreConfig config) {
+    this.parts = parts;
+    checks = config.limits();
+    StoreState state = parts.state;
+    authenticator = new Authenticator(state.meta().auth(), config.signedTokens(), parts.sequencer);
+    Readers readers = parts.threads.readsOn(parts.threads.readers, config.requestTimeout());
+    reads =
+        new KvReads(
+            identity(), authenticator, state.index(), state.values(), this::whenCurrent, readers);
   }
 
   /** Opens a store that has no address of its own, and starts it. See {@link #load}. */
@@ -116,340 +116,368 @@ public final class Store implements AutoCloseable {
   public static Store load(RevisionLog log, StoreConfig config, Host host, Cluster cluster)
       throws LogException {
     try {
-      HistoryConfig history = config.history();
-      History pruned = history == null ? null : log.keepHistory(history.keys().excluded());
-      cluster.join(log);
-      Store store = new Store(log, config, host, cluster, read(log, config, host));
-      if (pruned != null) {
-        store.sequencer.keepIn(pruned);
-      }
-      return store;
+      return new Store(new StoreParts(log, config, host, cluster), config);
     } catch (LogException | RuntimeException e) {
       log.close();
       throw e;
     }
   }
 
-  private static StoreState read(RevisionLog log, StoreConfig config, Host host)
-      throws LogException {
-    long started = System.nanoTime();
-    var tokens = new SimpleTokens(config.simpleTokenTtl(), System::nanoTime, log.shared());
-    var values = new ValueCache(log, host.memory());
-    StoreState state =
-        StoreState.load(log, values, new AuthStore(tokens), System::nanoTime, config.leaseGrace());
-    LOG.atInfo()
-        .addKeyValue("revision", state.head().revision())
-        .addKeyValue("compactRevision", state.head().compactRevision())
-        .addKeyValue("millis", (System.nanoTime() - started) / 1_000_000)
-        .log("read the log");
-    return state;
-  }
-
-  private Store(RevisionLog log, StoreConfig config, Host host, Cluster cluster, StoreState state)
-      throws LogException {
-    this.log = log;
-    this.config = config;
-    this.host = host;
-    this.cluster = cluster;
-    this.state = state;
-    StoreSize size = new StoreSize(log);
-    KeyIndex index = state.index();
-    Duration timeout = config.requestTimeout();
-    threads = new Threads(host);
-    role = cluster.role(state, threads);
-    Identity identity = role.identity();
-    sequencer = new Sequencer(log, state, identity, timeout, host);
-    gate = new ReadGate(log, index, sequencer, timeout, host);
-    poller = new LogPoller(log, index, sequencer, host);
-    // Events get half the memory of other responses, because encoding copies their values.
-    long eventBytes = host.memory().responseBytes() / 2;
-    var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
-    hub = new WatchHub(watched, threads.readers, config.progressInterval(), host);
-    var longTasks = new LongTasks(threads.readers);
-    compactionHashes =
-        new CompactionHashes(
-            log, state.head().compactRevision(), size, longTasks, this::resumePruning);
-    pruner = newPruner(config, cluster, index, sequencer, threads, compactionHashes);
-    maintenance =
-        new Maintenance(
-            size,
-            new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId()),
-            new HashCalls(
-                identity, index, log, compactionHashes, longTasks, threads.timer, timeout),
-            new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics()));
-    history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
-    resources =
-        new Resources(
-            new ResourceSizes(log, index, threads.history, threads.timer), new ResourceWrites());
-  }
-
-  private static Pruner newPruner(
-      StoreConfig config,
-      Cluster cluster,
-      KeyIndex index,
-      Sequencer sequencer,
-      Threads threads,
-      CompactionHashes hashes) {
-    HistoryConfig history = config.history();
-    return new Pruner(
-        index,
-        sequencer,
-        threads.timer,
-        config.compaction().stepRowsMax(),
-        config.compaction().stepPause(),
-        cluster::pruneDelay,
-        hashes::hashedTo,
-        history == null ? null : history.keys()::keeps);
-  }
-
   /** Starts the store's threads and its periodic work. Called once. */
   public void start() {
-    state.publishTo(new Listener());
-    registerMetrics();
-    cluster.start(sequencer, threads, host.metrics());
-    sequencer.start();
-    gate.start();
-    poller.start();
-    hub.start();
-    resources.start(threads);
-    deadlines.add(sequencer::rejectLate);
-    deadlines.add(gate::rejectLate);
-    threads.repeat(Deadlines.PRECISION, () -> deadlines.check(System.nanoTime()));
-    startExpiry();
-    startCompaction();
+    parts.start();
   }
 
-  private void registerMetrics() {
-    Registrar register = host.metrics().register();
-    state.register(register);
-    sequencer.register(register);
-    hub.register(register);
-    maintenance.size().register(register);
-    leadership().register(host.metrics());
-    register.gauge(
-        "Quota of the database; -1 for none.",
-        maintenance.quota()::bytes,
-        "etcd_server_quota_backend_bytes");
-    register.info(
-        "etcd_server_id", "Member ID.", "server_id", Long.toHexString(identity().memberId()));
-    register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);
-    String minor = Version.ETCD.substring(0, Version.ETCD.lastIndexOf('.'));
-    register.info(
-        "etcd_cluster_version",
-        "Version of etcd's API, without the patch.",
-        "cluster_version",
-        minor);
+  /** Reads keys. Unless the request is serializable, it sees every acknowledged write. */
+  public void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
+    try {
+      checks.range(request);
+      reads.range(request, caller, reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+
+  /** Reads keys in chunks, each when the client has room for it. */
+  public void rangeStream(
+      RangeRequest request,
+      Credentials caller,
+      ServerCallStreamObserver<RangeStreamResponse> reply) {
+    try {
+      checks.rangeStream(request);
+      reads.rangeStream(request, checks.requestBytesMax() / 2, caller, reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+
+  public void put(PutRequest request, Credentials caller, StreamObserver<PutResponse> reply) {
+    if (!parts.quota.allows(request)) {
+      parts.quota.reject(reply);
+      return;
+    }
+    try {
+      checks.put(request);
+      write(new Command.Put(request), request, caller, reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+
+  public void deleteRange(
+      DeleteRangeRequest request, Credentials caller, StreamObserver<DeleteRangeResponse> reply) {
+    try {
+      checks.deleteRange(request);
+      write(new Command.DeleteRange(request), request, caller, reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+
+  public void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
+    if (!parts.quota.allows(request)) {
+      parts.quota.reject(reply);
+      return;
+    }
+    try {
+      checks.txn(request);
+      if (RequestChecks.readOnly(request)) {
+        reads.txn(request, caller, reply);
+      } else {
+        write(new Command.Txn(request), request, caller, reply);
+      }
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
   }
 
   /**
-   * Expires leases, tokens and the history, and measures the store. Each is tried again if it
-   * fails.
+   * Makes older revisions unreadable. A physical compaction responds once their rows are pruned.
    */
-  private void startExpiry() {
-    var leases =
-        new LeaseExpiry(
-            leadership(), role.elected() ? identity()::term : null, this::submitInBackground);
-    PacedJob measure = threads.onReader(maintenance.size()::measure);
-    long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
-    var ticks = new AtomicLong();
-    // One task for all three wakes an idle store least often.
-    threads.every(
-        LeaseExpiry.PERIOD,
-        () -> {
-          leases.expire(state.leases() > 0);
-          if (ticks.incrementAndGet() % everyNth == 0) {
-            expireTokens();
-            if (maintenance.size().isDue()) {
-              measure.start();
+  public void compact(
+      CompactionRequest request, Credentials caller, StreamObserver<CompactionResponse> reply) {
+    write(
+        new Command.Compact(request),
+        request,
+        caller,
+        request.getPhysical() ? parts.pruner.afterPruning(reply) : reply);
+  }
+
+  /** The token is checked before the size (C-11). */
+  private <R> void write(
+      Command<R> command, MessageLite request, Credentials credentials, StreamObserver<R> reply) {
+    try {
+      Caller caller = authenticator.caller(credentials);
+      checks.size(request);
+      parts.sequencer.submit(command, caller, reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+
+  /**
+   * Opens a stream of watchers, and returns the receiver of its requests.
+   *
+   * @param fragmentBytes a response of this size or more may be split (W-16)
+   * @param responses of a gRPC call, whose flow control the stream follows
+   */
+  public StreamObserver<WatchRequest> watch(
+      Credentials caller, int fragmentBytes, StreamObserver<WatchFrame> responses) {
+    var access =
+        new WatchRequests.Access() {
+          @Override
+          public void whenKnown(LinearizableRead check) {
+            if (authenticator.enabled()) {
+              whenCurrent(check);
+            } else {
+              check.run();
             }
           }
+
+          @Override
+          public void require(ByteString key, ByteString rangeEnd) {
+            authenticator.permitRead(caller, key, rangeEnd).confirm();
+          }
+        };
+    return WatchRequests.open(parts.hub, access, fragmentBytes, responses);
+  }
+
+  /** Grants a lease. Without an id in the request, the store chooses one. */
+  public void leaseGrant(
+      LeaseGrantRequest request, Credentials caller, StreamObserver<LeaseGrantResponse> reply) {
+    if (!parts.quota.allowsLease()) {
+      parts.quota.reject(reply);
+      return;
+    }
+    LeaseGrantRequest.Builder grant =
+        request.toBuilder().setTTL(Math.max(request.getTTL(), checks.leaseTtlSecondsMin()));
+    if (request.getID() != 0) {
+      submit(new Command.LeaseGrant(grant.build()), caller, reply);
+    } else {
+      grantAnyId(grant, caller, reply);
+    }
+  }
+
+  private void grantAnyId(
+      LeaseGrantRequest.Builder grant,
+      Credentials caller,
+      StreamObserver<LeaseGrantResponse> reply) {
+    grant.setID(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+    submit(
+        new Command.LeaseGrant(grant.build()),
+        caller,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(LeaseGrantResponse response) {
+            reply.onNext(response);
+          }
+
+          @Override
+          public void onError(Throwable t) {
+            if (t instanceof EtcdException rejection
+                && rejection.error() == EtcdError.LEASE_EXISTS) {
+              grantAnyId(grant, caller, reply);
+            } else {
+              reply.onError(t);
+            }
+          }
+
+          @Override
+          public void onCompleted() {
+            reply.onCompleted();
+          }
         });
-    var expiry =
-        new HistoryExpiry(
-            log,
-            config.history(),
-            sequencer,
-            cluster::expiresHistory,
-            threads.history,
-            threads.timer);
-    expiry.check(); // the disk may be nearly full
-    threads.every(HistoryExpiry.PERIOD, expiry::check);
-    host.metrics()
-        .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
   }
 
-  /** Deletes expired simple tokens. They are rejected as soon as they expire. */
-  private void expireTokens() {
-    if (!auth().tokens().ended().isEmpty()) {
-      submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
+  public void leaseRevoke(
+      LeaseRevokeRequest request, Credentials caller, StreamObserver<LeaseRevokeResponse> reply) {
+    submit(new Command.LeaseRevoke(request), caller, reply);
+  }
+
+  public void leaseKeepAlive(
+      LeaseKeepAliveRequest request,
+      Credentials caller,
+      StreamObserver<LeaseKeepAliveResponse> reply) {
+    submit(new Command.LeaseKeepAlive(request), caller, reply);
+  }
+
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request,
+      Credentials caller,
+      StreamObserver<LeaseTimeToLiveResponse> reply) {
+    submit(new Command.LeaseTimeToLive(request), caller, reply);
+  }
+
+  public void leaseLeases(
+      LeaseLeasesRequest request, Credentials caller, StreamObserver<LeaseLeasesResponse> reply) {
+    submit(new Command.LeaseLeases(request), caller, reply);
+  }
+
+  /** Reads or changes users and roles. */
+  public <R> void auth(
+      AuthCommand.OfClient<R> command, Credentials caller, StreamObserver<R> reply) {
+    write(new Command.Auth<>(command), command.request(), caller, reply);
+  }
+
+  /** Orders any other command, such as an alarm, with the writes. Checks only the permission. */
+  public <R> void submit(Command<R> command, Credentials caller, StreamObserver<R> reply) {
+    try {
+      parts.sequencer.submit(command, authenticator.caller(caller), reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
     }
   }
 
-  private void startCompaction() {
-    pruner.compacted();
-    AutoCompaction.of(
-            config.compaction().retention(),
-            () -> index().view().revision(),
-            System::nanoTime,
-            leadership()::leads,
-            (command, reply) -> submit(command, Caller.INTERNAL, reply))
-        .ifPresent(auto -> threads.every(auto.period(), auto::step));
+  /** Orders a command of the server itself. Dependent stages must not block. */
+  public <R> CompletableFuture<R> submit(Command<R> command) {
+    return parts.sequencer.submit(command);
   }
 
-  /** Prunes the rows that a hash still needed. */
-  private void resumePruning() {
-    pruner.compacted();
-  }
-
-  private void submitInBackground(Command<?> command) {
-    var _ =
-        sequencer
-            .submit(command)
-            .whenComplete((_, rejection) -> {
-              if (rejection != null) {
-                LOG.debug("a background command was refused; it is tried again", rejection);
-              }
-            });
-  }
-
-  /** Passes on what the sequencer publishes. */
-  private final class Listener implements CommitListener {
-    @Override
-    public void committed(KeyIndexView view, List<Change> changes) {
-      count(changes);
-      hub.committed(view, changes);
-      maintenance.size().committed(changes);
-      resources.committed(changes);
-      compactionHashes.committed(view);
-      notifySubscribers(subscriber -> subscriber.committed(view, changes));
-      pruner.compacted();
-    }
-
-    @Override
-    public void reloaded(KeyIndexView view) {
-      hub.reloaded(view);
-      compactionHashes.reloaded(view);
-      notifySubscribers(subscriber -> subscriber.reloaded(view));
-    }
-
-    private void count(List<Change> changes) {
-      int puts = 0;
-      long putBytes = 0;
-      for (Change change : changes) {
-        if (!change.deletion()) {
-          puts++;
-          putBytes += change.kv().getKey().size() + change.kv().getValue().size();
-        }
-      }
-      host.metrics().published(puts, changes.size() - puts, putBytes);
-    }
-
-    private void notifySubscribers(Consumer<CommitListener> notification) {
-      if (subscribers.isEmpty()) {
-        return;
-      }
-      for (CommitListener subscriber : List.copyOf(subscribers)) {
-        try {
-          notification.accept(subscriber);
-        } catch (RuntimeException e) {
-          subscribers.remove(subscriber);
-          host.metrics().backgroundFailed("subscriber");
-          LOG.atError().setCause(e).log("a subscriber to commits failed; its subscription ends");
-        }
-      }
+  /** Runs a read once {@link #view} has every write that was acknowledged before. */
+  public void whenCurrent(LinearizableRead read) {
+    if (parts.sharing == null) {
+      read.run();
+    } else {
+      parts.sharing.gate().whenCurrent(read);
     }
   }
 
-  /** Queues a write. See {@link Sequencer#submit(Command, Caller, StreamObserver)}. */
-  public <R> void submit(Command<R> command, Caller caller, StreamObserver<R> reply) {
-    sequencer.submit(command, caller, reply);
+  /** M-1. */
+  public StatusResponse status() {
+    LogUpkeep.LogSize size = parts.size.measured();
+    long revision = view().revision();
+    Leadership.Place place = leadership().place();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(identity().header(revision))
+            .setVersion(Version.ETCD)
+            .setDbSize(size.bytes())
+            .setDbSizeInUse(size.bytesInUse())
+            .setLeader(place.leaderId())
+            .setRaftIndex(place.index())
+            .setRaftAppliedIndex(place.appliedIndex())
+            .setRaftTerm(place.term())
+            .setIsLearner(place.learner())
+            .setStorageVersion(Version.ETCD_STORAGE)
+            .setDbSizeQuota(parts.quota.bytes())
+            .setDowngradeInfo(downgradeInfo());
+    if (!place.leaderKnown()) {
+      response.addErrors(EtcdError.NO_LEADER.text());
+    }
+    alarms().forEach(alarm -> response.addErrors(Alarms.text(alarm)));
+    return response.build();
   }
 
-  /** Runs a read once {@link #index} has every write that was acknowledged before. */
-  public void whenCurrent(ReadGate.Read read) {
-    gate.whenCurrent(read);
+  private DowngradeInfo downgradeInfo() {
+    String target = parts.state.downgrade().committedTarget();
+    return target == null
+        ? DowngradeInfo.getDefaultInstance()
+        : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
+  }
+
+  /** The raised alarms that this instance knows of. */
+  public List<AlarmMember> alarms() {
+    return parts.state.alarms().committed().all();
+  }
+
+  public void hash(StreamObserver<HashResponse> reply) {
+    parts.hashes.hash(reply);
+  }
+
+  public void hashKv(HashKVRequest request, StreamObserver<HashKVResponse> reply) {
+    parts.hashes.hashKv(request, reply);
+  }
+
+  public void defragment(StreamObserver<DefragmentResponse> reply) {
+    parts.defragmenter.defragment(reply);
+  }
+
+  /** The size that counts against the quota. */
+  public long bytesInUse() {
+    return parts.size.bytesInUse();
+  }
+
+  /** Whether four fifths of the quota are in use. */
+  public boolean isNearQuota() {
+    return parts.quota.isNear();
+  }
+
+  /** Lists what fills the store below a prefix, as far as the caller may read it. */
+  public HistoryResourcesResponse.Builder resources(
+      ByteString prefix, Predicate<ByteString> readable) {
+    return parts.resources.list(prefix, readable);
+  }
+
+  /** The same as metrics, which name only the prefixes that are shown. */
+  public ResourceMetrics resourceMetrics(Predicate<String> shown) {
+    return new ResourceMetrics(() -> parts.resources.forMetrics(shown));
   }
 
   /**
-   * Passes each later commit to a listener, also those of other instances. The listener must not
-   * block. If it throws, its subscription ends and the store continues.
+   * Keeps the changes after a revision in the log, despite compactions.
+   *
+   * @param holder for the log line about a hold that timed out
+   * @return a hold that has ended already if some of these rows may be pruned
    */
-  public Subscription subscribe(CommitListener listener) {
-    subscribers.add(listener);
-    return () -> subscribers.remove(listener);
+  public PruningHold holdPruning(String holder, long revision, Duration atMost) {
+    return parts.pruner.hold(holder, revision, atMost);
   }
 
-  /**
-   * Keeps the changes after a revision in the log for a limited time. See {@link
-   * Pruner#hold(String, long, Duration)}.
-   */
-  public Pruner.Hold holdPruning(String holder, long revision, Duration atMost) {
-    return pruner.hold(holder, revision, atMost);
+  /** Keeps the rows that the current {@link #view}, or a later one, can read. */
+  public PruningHold holdPruning(String holder, Duration atMost) {
+    return parts.pruner.hold(holder, atMost);
+  }
+
+  /** The keys that this instance has now. */
+  public StoreView view() {
+    return parts.state.index().view();
+  }
+
+  /** The head that the view is at, or is just being published at. */
+  public Head head() {
+    return parts.state.head();
+  }
+
+  /** What the store was imported from; null if it began empty or Rowan doesn't know it. */
+  public @Nullable Origin origin() {
+    return parts.state.origin();
+  }
+
+  /** What the backup has stored with {@link Command.PutMeta}. */
+  public List<MetaRow> backupNotes() {
+    return parts.state.backupNotes();
+  }
+
+  /** Whether other instances or members serve the store too. */
+  public boolean isShared() {
+    return parts.sharing != null;
+  }
+
+  public Identity identity() {
+    return parts.role.identity();
+  }
+
+  public Leadership leadership() {
+    return parts.role.leadership();
+  }
+
+  public Authenticator authenticator() {
+    return authenticator;
+  }
+
+  /** The past, for reads on threads that may block. */
+  public HistoryStore history() {
+    return parts.history;
   }
 
   /** The log, for reads on threads that may block. */
   public RevisionLog log() {
-    return log;
+    return parts.log;
   }
 
-  public StoreConfig config() {
-    return config;
-  }
-
-  public Identity identity() {
-    return role.identity();
-  }
-
-  public Leadership leadership() {
-    return role.leadership();
-  }
-
-  public StoreState state() {
-    return state;
-  }
-
-  public KeyIndex index() {
-    return state.index();
-  }
-
-  public AuthStore auth() {
-    return state.meta().auth();
-  }
-
-  public Sequencer sequencer() {
-    return sequencer;
-  }
-
-  public ReadGate gate() {
-    return gate;
-  }
-
-  public WatchHub hub() {
-    return hub;
-  }
-
-  public Pruner pruner() {
-    return pruner;
-  }
-
-  public Maintenance maintenance() {
-    return maintenance;
-  }
-
-  public HistoryStore history() {
-    return history;
-  }
-
-  public Resources resources() {
-    return resources;
-  }
-
+  /** Runs work that must end with the store. */
   public Threads threads() {
-    return threads;
-  }
-
-  public Deadlines deadlines() {
-    return deadlines;
+    return parts.threads;
   }
 
   /**
@@ -457,15 +485,7 @@ public final class Store implements AutoCloseable {
    * aborts long database calls and answers the calls that wait for an unavailable database.
    */
   public void endStreams(Duration grace) {
-    hub.close();
-    var _ =
-        threads.timer.schedule(
-            this::abortCalls, grace.minus(ANSWER_MAX).toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  private void abortCalls() {
-    var _ = deadlines.check(System.nanoTime() + config.requestTimeout().toNanos());
-    log.interrupt();
+    parts.endStreams(grace);
   }
 
   /**
@@ -475,31 +495,6 @@ public final class Store implements AutoCloseable {
    */
   @Override
   public void close() {
-    threads.timer.shutdownNow();
-    log.interrupt();
-    hub.close();
-    gate.close();
-    poller.close();
-    sequencer.close();
-    if (sequencer.stopped()) {
-      leave();
-    }
-    threads.close();
-    if (sequencer.stopped()) {
-      log.close();
-    } else {
-      LOG.warn("stopped without waiting for the database, which is still working");
-    }
-  }
-
-  /** Leaves the cluster if the database answers soon. Otherwise the others notice the stop. */
-  private void leave() {
-    try {
-      threads.readers.submit(cluster::leave).get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
-      LOG.debug("the others will find this instance gone", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    parts.close();
   }
 }

@@ -1,7 +1,8 @@
 package dev.rowan.store;
 
-import dev.rowan.store.compaction.Retention;
-import dev.rowan.store.history.HistoryConfig;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.Retention;
+import dev.rowan.store.request.Caller;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaseGrace added to each lease at a start: its holder could not renew it before
  * @param progressInterval between progress notifications of watchers
  * @param simpleTokenTtl time until an unused simple token expires
+ * @param signedTokens null if tokens are simple
  * @param quotaBytes 0 for 2 GiB, negative for no limit
  * @param history null if nothing is kept after a compaction
  */
@@ -20,6 +22,8 @@ public record StoreConfig(
     Duration leaseGrace,
     Duration progressInterval,
     Duration simpleTokenTtl,
+    @Nullable SignedTokens signedTokens,
+    RequestChecks limits,
     long quotaBytes,
     Compaction compaction,
     @Nullable HistoryConfig history) {
@@ -31,6 +35,8 @@ public record StoreConfig(
           Duration.ofSeconds(1),
           Duration.ofMinutes(10),
           Duration.ofMinutes(5),
+          null,
+          new RequestChecks(128, 1536 << 10, 2),
           0,
           new Compaction(new Retention.Everything(), 1000, Duration.ofMillis(10)),
           null);
@@ -43,4 +49,10 @@ public record StoreConfig(
    * @param stepPause between two steps
    */
   public record Compaction(Retention retention, int stepRowsMax, Duration stepPause) {}
+
+  /** Verifies JSON web tokens. Any thread. */
+  public interface SignedTokens {
+    /** The user of a token; null if the token is invalid. */
+    Caller.@Nullable Named holder(String token);
+  }
 }

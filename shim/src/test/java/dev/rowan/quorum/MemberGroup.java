@@ -17,7 +17,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.member.RaftMembers;
-import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -197,12 +197,12 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   private static void whenCurrent(
-      RaftMember raft, ScheduledThreadPoolExecutor timer, ReadGate.Read read) {
+      RaftMember raft, ScheduledThreadPoolExecutor timer, LinearizableRead read) {
     var _ = raft.readIndex().thenAccept(index -> whenApplied(raft, timer, index, read));
   }
 
   private static void whenApplied(
-      RaftMember raft, ScheduledThreadPoolExecutor timer, long index, ReadGate.Read read) {
+      RaftMember raft, ScheduledThreadPoolExecutor timer, long index, LinearizableRead read) {
     if (raft.status().appliedIndex() >= index) {
       read.run();
     } else {

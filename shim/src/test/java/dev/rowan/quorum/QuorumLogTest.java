@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A quorum of one member. */
 @Suite.Ci
-final class QuorumLogTest extends RevisionLogContract {
+final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
   private static final long CLUSTER = 0x77;
   private static final int PORT = Ports.free();
 
@@ -36,7 +36,7 @@ final class QuorumLogTest extends RevisionLogContract {
   private final CommandRelay relay = new CommandRelay(1, () -> ByteString.EMPTY);
 
   @Override
-  protected RevisionLog open() throws LogException {
+  public RevisionLog open() throws LogException {
     try {
       return QuorumLog.open(
           folder.resolve("rowan.db"), config(CLUSTER), new Membership(List.of()), relay, relay);

@@ -225,7 +225,7 @@ final class SimulatedQuorum {
     if (serving == null) {
       return false;
     }
-    Batches batches = new Batches(serving.log().ownHead());
+    Batches batches = new Batches(serving.log().machine().head());
     LogRow row = batches.put(member + "/" + steps.size(), "v".repeat(300));
     try {
       serving.log().append(batches.next(row));

@@ -127,7 +127,7 @@ class ForwardedCallsTest {
     here(kv.compact(CompactionRequest.newBuilder().setRevision(3).build()));
     // Its answer waits for this member's own pruning too.
     here(kv.compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
-    assertThat(members.other.instance.state().index().view().compactRevision()).isEqualTo(4);
+    assertThat(members.other.instance.view().compactRevision()).isEqualTo(4);
   }
 
   @Test
@@ -198,7 +198,7 @@ class ForwardedCallsTest {
     assertThat(here(root.userList(AuthUserListRequest.getDefaultInstance())).getUsersList())
         .containsExactly("root");
     here(root.authDisable(AuthDisableRequest.getDefaultInstance()));
-    assertThat(members.other.instance.auth().current().enabled()).isFalse();
+    assertThat(members.other.instance.authenticator().enabled()).isFalse();
   }
 
   private void addUsersAndRoles(AuthBlockingStub auth) {

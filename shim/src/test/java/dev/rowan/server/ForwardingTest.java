@@ -26,8 +26,9 @@ import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.server.TwoMembers.Way;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
+import dev.rowan.store.StoreInternals;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -229,7 +230,7 @@ class ForwardingTest {
   @Test
   void whatALeaderDoesByItselfEndsWithItsLeadership() {
     members.one.access.leaderless = true;
-    var term = members.one.instance.sequencer().submit(new Command.BeginTerm(9));
+    var term = members.one.instance.submit(new Command.BeginTerm(9));
     members.lead(members.other);
 
     assertThat(term)
@@ -271,12 +272,9 @@ class ForwardingTest {
     members.other.relay.changed(7, 0);
     Future<PutResponse> late = asked("late");
     await().until(() -> !late.isDone());
-    members.other.instance.sequencer().rejectLate(System.nanoTime());
+    StoreInternals.sequencer(members.other.instance).rejectLate(System.nanoTime());
     assertThat(late.isDone()).isFalse();
-    members
-        .other
-        .instance
-        .sequencer()
+    StoreInternals.sequencer(members.other.instance)
         .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(late))
@@ -296,10 +294,7 @@ class ForwardingTest {
     members.lead(members.one);
     Future<PutResponse> after = asked("after");
     await().until(() -> members.other.heldCalls() == 2);
-    members
-        .other
-        .instance
-        .sequencer()
+    StoreInternals.sequencer(members.other.instance)
         .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(before))
@@ -315,10 +310,7 @@ class ForwardingTest {
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
     members.other.relay.changed(7, 0);
-    members
-        .other
-        .instance
-        .sequencer()
+    StoreInternals.sequencer(members.other.instance)
         .rejectLate(System.nanoTime() + Duration.ofSeconds(8).toNanos());
 
     assertThatThrownBy(() -> get(asked))
@@ -333,7 +325,7 @@ class ForwardingTest {
     for (int i = 0; i <= 10_000; i++) {
       TestCall<PutResponse> call = new TestCall<>();
       calls.add(call);
-      members.other.instance.sequencer().submit(new Command.Put(put("v")), Caller.NOBODY, call);
+      members.other.instance.put(put("v"), Credentials.NONE, call);
     }
 
     assertThat(calls.removeLast().answer)
@@ -342,11 +334,11 @@ class ForwardingTest {
         .withMessageContaining("etcdserver: too many requests");
     assertThat(calls).noneMatch(call -> call.answer.isDone());
     calls.getFirst().cancel();
-    members.other.instance.sequencer().rejectLate(System.nanoTime());
+    StoreInternals.sequencer(members.other.instance).rejectLate(System.nanoTime());
     TestCall<PutResponse> next = new TestCall<>();
-    members.other.instance.sequencer().submit(new Command.Put(put("v")), Caller.NOBODY, next);
+    members.other.instance.put(put("v"), Credentials.NONE, next);
     assertThat(next.answer.isDone()).isFalse();
-    members.other.instance.sequencer().close();
+    StoreInternals.sequencer(members.other.instance).close();
     assertThat(next.answer)
         .failsWithin(Duration.ofSeconds(20))
         .withThrowableThat()
@@ -367,7 +359,8 @@ class ForwardingTest {
     assertThat(reply.getAnswers(0).getRefusal()).isEqualTo("INTERNAL");
     assertThat(PutResponse.parseFrom(reply.getAnswers(1).getResponse()).getHeader())
         .isEqualTo(members.one.instance.identity().header(2));
-    assertThat(reply.getPosition()).isEqualTo(members.one.instance.sequencer().head().position());
+    assertThat(reply.getPosition())
+        .isEqualTo(StoreInternals.sequencer(members.one.instance).head().position());
     assertThat(members.one.relay.call(5, ByteString.copyFromUtf8("\n")))
         .failsWithin(Duration.ofSeconds(20));
   }
@@ -376,9 +369,8 @@ class ForwardingTest {
   @Test
   void eachMemberDoesItsOwn() throws Exception {
     int before = members.other.calls.get();
-    long term = get(members.other.instance.sequencer().submit(new Command.BeginTerm(9)));
-    int ended =
-        get(members.other.instance.sequencer().submit(new Command.ExpireLeases(10, Duration.ZERO)));
+    long term = get(members.other.instance.submit(new Command.BeginTerm(9)));
+    int ended = get(members.other.instance.submit(new Command.ExpireLeases(10, Duration.ZERO)));
 
     assertThat(term).isEqualTo(9);
     assertThat(ended).isZero();
@@ -390,7 +382,7 @@ class ForwardingTest {
     members.other.way = Way.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
-    members.other.instance.sequencer().close();
+    StoreInternals.sequencer(members.other.instance).close();
 
     assertThatThrownBy(() -> get(asked))
         .hasRootCauseMessage("UNAVAILABLE: etcdserver: server stopped");

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
-import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.net.grpc.LocalChannel;
@@ -17,8 +16,6 @@ import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.quorum.Quorum;
-import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.QuorumLog;
 import dev.rowan.raft.RaftConfig;
@@ -30,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -135,14 +131,9 @@ class QuorumStoreTest {
             "--election-timeout=10000",
             "--bcrypt-cost=4");
     ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
-    Quorum quorum =
-        Quorum.open(
-            withShortLog(Objects.requireNonNull(config.quorum())),
-            ((Endpoint.Sqlite) config.endpoint()).file(),
-            new CompletableFuture<>());
-    var member = new QuorumCluster(quorum, List::of, config.timing().requestTimeout());
-    LocalStore opened = LocalStore.open(quorum.log(), config, member);
-    return new Member(quorum.log(), opened.store(), opened.local());
+    QuorumConfig member = withShortLog(Objects.requireNonNull(config.quorum()));
+    LocalStore opened = LocalStore.open(new QuorumMode(config, member, List::of, () -> {}), config);
+    return new Member((QuorumLog) opened.store().log(), opened.store(), opened.local());
   }
 
   private String url(int id) {

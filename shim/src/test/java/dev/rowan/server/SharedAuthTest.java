@@ -65,7 +65,7 @@ class SharedAuthTest {
 
   @TempDir Path folder;
   private RevisionLog log;
-  private SharedLog othersLog;
+  private PagedLog othersLog;
   private Opened one;
   private Opened other;
   private AuthBlockingStub root;
@@ -87,7 +87,7 @@ class SharedAuthTest {
     }
   }
 
-  private Opened open(SharedLog shared, String name) throws Exception {
+  private Opened open(PagedLog shared, String name) throws Exception {
     ServerConfig config = config("--name=" + name);
     LocalStore opened = LocalStore.open(shared, config);
     return new Opened(opened.store(), opened.local());
@@ -103,8 +103,8 @@ class SharedAuthTest {
   @BeforeEach
   void start() throws Exception {
     log = config().endpoint().open(true);
-    othersLog = new SharedLog(log);
-    one = open(new SharedLog(log), "one");
+    othersLog = new PagedLog(log);
+    one = open(new PagedLog(log), "one");
     other = open(othersLog, "other");
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(one.local.channel());
     for (String name : List.of("root", "alice")) {
@@ -236,7 +236,7 @@ class SharedAuthTest {
     var current =
         KVGrpc.newFutureStub(other.as(login("root")))
             .range(RangeRequest.newBuilder().setKey(KEY).build());
-    await().until(() -> other.instance.state().index().view().revision() >= secret);
+    await().until(() -> other.instance.view().revision() >= secret);
     var read = alice.range(stale);
     pages.release(1_000);
 
@@ -257,7 +257,7 @@ class SharedAuthTest {
     }
 
     var current = reader.range(RangeRequest.newBuilder().setKey(KEY).build());
-    await().until(() -> other.instance.state().index().view().revision() > first);
+    await().until(() -> other.instance.view().revision() > first);
     var _ =
         KVGrpc.newBlockingStub(one.as(login("root")))
             .compact(CompactionRequest.newBuilder().setRevision(last).setPhysical(true).build());

@@ -3,6 +3,7 @@ package dev.rowan.server;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.commit.ChangedLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,9 +55,8 @@ final class ToldLog {
     }
 
     RevisionLog log() {
-      return ChangedLog.of((method, arguments) -> {
+      return ChangedLog.shared((method, arguments) -> {
         return switch (method.getName()) {
-          case "shared" -> true;
           case "awaitAppend" -> awaitAppend((Duration) arguments[0]);
           case "interrupt", "close" -> null;
           default -> {
@@ -106,7 +106,7 @@ final class ToldLog {
           ToldLog.this.wait(left);
         }
         if (position <= told) {
-          return RevisionLog.NO_NOTIFICATION;
+          return SharedLog.NO_NOTIFICATION;
         }
         told = position;
         return position;

@@ -13,6 +13,7 @@ import dev.rowan.raft.RaftException;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.store.Store;
+import dev.rowan.store.StoreInternals;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
@@ -57,8 +58,8 @@ final class TwoMembers implements AutoCloseable {
   private boolean settled() {
     return one.access.appends.get() >= 1
         && other.access.appends.get() >= 1
-        && one.instance.state().index().view().position() == told.position()
-        && other.instance.state().index().view().position() == told.position();
+        && one.instance.view().position() == told.position()
+        && other.instance.view().position() == told.position();
   }
 
   private ServerConfig config(String... more) throws UsageException {
@@ -123,7 +124,7 @@ final class TwoMembers implements AutoCloseable {
     }
 
     void serve(Carrier carrier) {
-      relay.serve(instance.sequencer(), instance.identity(), carrier, requestTimeout);
+      relay.serve(StoreInternals.sequencer(instance), instance.identity(), carrier, requestTimeout);
     }
 
     long id() {

@@ -13,11 +13,18 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
-import dev.rowan.store.apply.Command;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
+import dev.rowan.proto.etcdserverpb.PutResponse;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.store.commit.SmallStore;
-import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.model.PruningHold;
+import dev.rowan.store.request.Credentials;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.grpc.stub.StreamObserver;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
@@ -37,7 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
@@ -74,36 +81,40 @@ final class StoreTest {
         Host.of(MemoryBudget.ofHeap().dividedBy(STORES), cause -> failures.put(number, cause)));
   }
 
+  private static <R> CompletableFuture<R> call(Consumer<StreamObserver<R>> operation) {
+    var response = new CompletableFuture<R>();
+    operation.accept(
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R value) {
+            response.complete(value);
+          }
+
+          @Override
+          public void onError(Throwable t) {
+            response.completeExceptionally(t);
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return response;
+  }
+
+  private static <R> R answer(Consumer<StreamObserver<R>> operation) {
+    return SmallStore.await(call(operation));
+  }
+
   private static long put(Store store, String key) {
-    var put = new Command.Put(SmallStore.request(key, "value").build());
-    return SmallStore.await(store.sequencer().submit(put)).getHeader().getRevision();
+    var request = SmallStore.request(key, "value").build();
+    PutResponse response = answer(reply -> store.put(request, Credentials.NONE, reply));
+    return response.getHeader().getRevision();
   }
 
   /** Compacts at the newest revision. The result completes once the garbage is pruned. */
   private static CompletableFuture<CompactionResponse> compact(Store store) {
-    var request = CompactionRequest.newBuilder().setRevision(store.index().view().revision());
-    var pruned = new CompletableFuture<CompactionResponse>();
-    CompactionResponse response =
-        SmallStore.await(store.sequencer().submit(new Command.Compact(request.build())));
-    store
-        .pruner()
-        .afterPruning(
-            new StreamObserver<CompactionResponse>() {
-              @Override
-              public void onNext(CompactionResponse done) {
-                pruned.complete(done);
-              }
-
-              @Override
-              public void onError(Throwable t) {
-                pruned.completeExceptionally(t);
-              }
-
-              @Override
-              public void onCompleted() {}
-            })
-        .onNext(response);
-    return pruned;
+    var request = CompactionRequest.newBuilder().setRevision(store.view().revision());
+    return call(reply -> store.compact(request.setPhysical(true).build(), Credentials.NONE, reply));
   }
 
   private static boolean has(Store store, long revision) throws LogException {
@@ -131,7 +142,7 @@ final class StoreTest {
     stores.remove(damaged).close();
     for (Store store : stores) {
       assertThat(put(store, "after")).isEqualTo(3);
-      assertThat(store.index().view().count(new byte[0], null)).isEqualTo(2);
+      assertThat(store.view().liveRows().count()).isEqualTo(2);
     }
     assertThat(failures).containsOnlyKeys(damaged);
   }
@@ -182,38 +193,31 @@ final class StoreTest {
   }
 
   @Test
-  void subscriberGetsEachCommitUntilItLeaves() throws Exception {
+  void keyEndsWithItsLease() throws Exception {
     Store store = open();
-    List<Long> revisions = new CopyOnWriteArrayList<>();
-    put(store, "before");
+    var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+    LeaseGrantResponse lease = answer(reply -> store.leaseGrant(grant, Credentials.NONE, reply));
+    var put = SmallStore.request("a", "value").setLease(lease.getID()).build();
+    PutResponse _ = answer(reply -> store.put(put, Credentials.NONE, reply));
+    var range = RangeRequest.newBuilder().setKey(put.getKey()).build();
+    RangeResponse before = answer(reply -> store.range(range, Credentials.NONE, reply));
 
-    try (var _ =
-        store.subscribe((_, changes) ->
-            changes.forEach(change -> revisions.add(change.kv().getModRevision())))) {
-      put(store, "a");
-      put(store, "b");
-    }
-    put(store, "after");
+    var revoke = LeaseRevokeRequest.newBuilder().setID(lease.getID()).build();
+    LeaseRevokeResponse _ = answer(reply -> store.leaseRevoke(revoke, Credentials.NONE, reply));
 
-    assertThat(revisions).containsExactly(3L, 4L);
+    RangeResponse after = answer(reply -> store.range(range, Credentials.NONE, reply));
+    assertThat(before.getKvs(0).getValue()).isEqualTo(put.getValue());
+    assertThat(after.getCount()).isZero();
   }
 
   @Test
-  void failingSubscriberIsDroppedAndTheStoreGoesOn() throws Exception {
+  void storeChecksRequestsItself() throws Exception {
     Store store = open();
-    put(store, "before");
-    var calls = new AtomicInteger();
-    var _ =
-        store.subscribe((_, _) -> {
-          calls.incrementAndGet();
-          throw new IllegalStateException("broken");
-        });
 
-    put(store, "a");
-
-    assertThat(put(store, "b")).isEqualTo(4);
-    assertThat(calls).hasValue(1);
-    assertThat(failures).isEmpty();
+    assertThatThrownBy(() -> put(store, "")).hasMessageContaining("key is not provided");
+    assertThatThrownBy(() -> put(store, "k".repeat(2 << 20)))
+        .hasMessageContaining("request is too large");
+    assertThat(store.view().revision()).isEqualTo(1);
   }
 
   @Test
@@ -223,7 +227,7 @@ final class StoreTest {
       put(store, "a");
     }
 
-    try (Pruner.Hold hold = store.holdPruning("test", 3, Duration.ofHours(1))) {
+    try (PruningHold hold = store.holdPruning("test", 3, Duration.ofHours(1))) {
       CompletableFuture<?> pruned = compact(store);
       await().until(() -> !has(store, 2));
       assertThat(has(store, 3)).isTrue();
@@ -244,7 +248,7 @@ final class StoreTest {
     put(store, "a");
     put(store, "a");
 
-    Pruner.Hold hold = store.holdPruning("test", 1, Duration.ofMillis(200));
+    PruningHold hold = store.holdPruning("test", 1, Duration.ofMillis(200));
     SmallStore.await(compact(store));
 
     assertThat(hold.isHeld()).isFalse();

@@ -2,7 +2,9 @@ package dev.rowan.dialects.endpoint;
 
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.TextFile;
 import dev.rowan.dialects.mysql.MysqlDatabase;
 import dev.rowan.dialects.postgres.PostgresDatabase;
@@ -111,7 +113,7 @@ public sealed interface Endpoint {
 
   /**
    * Opens a log as {@link #openExisting} does, to read its past. It {@linkplain
-   * RevisionLog#mayBeBehind may be behind}.
+   * LogScans#mayBeBehind may be behind}.
    */
   default RevisionLog openPast() throws LogException {
     return openExisting();
@@ -197,18 +199,18 @@ public sealed interface Endpoint {
     }
 
     @Override
-    default RevisionLog open(boolean unsafeNoFsync) throws LogException {
+    default SharedLog open(boolean unsafeNoFsync) throws LogException {
       return store().openLog();
     }
 
     @Override
-    default RevisionLog openExisting() throws LogException {
+    default SharedLog openExisting() throws LogException {
       store().server().checkExists();
       return store().openLog();
     }
 
-    private RevisionLog openLog() throws LogException {
-      RevisionLog log = server().openLog();
+    private SharedLog openLog() throws LogException {
+      SharedLog log = server().openLog();
       for (String warning : warnings()) {
         LoggerFactory.getLogger(Endpoint.class)
             .atWarn()

@@ -1,10 +1,11 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.AppendTime;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
@@ -187,9 +188,9 @@ final class MysqlAppend {
    */
   static List<String> pruning(Snapshot now, long[] ids) {
     long forgotten =
-        Math.max(now.forgottenPosition(), now.head().position() - RevisionLog.BATCHES_REMEMBERED);
+        Math.max(now.forgottenPosition(), now.head().position() - CommitLog.BATCHES_REMEMBERED);
     long pruned = RowId.newestRevision(ids);
-    String limit = " LIMIT " + RevisionLog.PRUNE_ROWS_MAX;
+    String limit = " LIMIT " + LogUpkeep.PRUNE_ROWS_MAX;
     List<String> statements = new ArrayList<>();
     statements.add(
         "UPDATE store SET pruned_revision = GREATEST(pruned_revision, %d),".formatted(pruned)

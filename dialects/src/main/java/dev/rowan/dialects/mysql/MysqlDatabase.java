@@ -1,8 +1,8 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.sql.Sql;
@@ -113,7 +113,7 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   @Override
-  public RevisionLog openLog() throws LogException {
+  public SharedLog openLog() throws LogException {
     MysqlConnections connections = new MysqlConnections(this, open());
     MysqlLag lag = new MysqlLag();
     return new MysqlLog(this, connections, new MysqlReads(this, lag), lag);

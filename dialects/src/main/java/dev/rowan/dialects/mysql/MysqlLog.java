@@ -4,6 +4,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.server.ServerFilling;
 import dev.rowan.dialects.server.ServerLog;

@@ -1,11 +1,11 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.ChangesPage;
+import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.server.ServerReads;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

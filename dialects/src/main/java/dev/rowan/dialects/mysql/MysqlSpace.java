@@ -2,7 +2,7 @@ package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog.LogSize;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

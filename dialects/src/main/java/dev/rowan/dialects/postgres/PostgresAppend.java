@@ -2,9 +2,10 @@ package dev.rowan.dialects.postgres;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
@@ -224,10 +225,10 @@ final class PostgresAppend {
   static void prune(Connection connection, PostgresSchema schema, long[] ids) throws SQLException {
     try (PreparedStatement prune = connection.prepareStatement(schema.qualify(PRUNE))) {
       prune.setLong(1, RowId.newestRevision(ids));
-      prune.setLong(2, RevisionLog.BATCHES_REMEMBERED);
+      prune.setLong(2, CommitLog.BATCHES_REMEMBERED);
       setArray(prune, 3, "int8", ids);
-      prune.setLong(4, RevisionLog.PRUNE_ROWS_MAX);
-      prune.setLong(5, RevisionLog.PRUNE_ROWS_MAX);
+      prune.setLong(4, LogUpkeep.PRUNE_ROWS_MAX);
+      prune.setLong(5, LogUpkeep.PRUNE_ROWS_MAX);
       prune.executeUpdate();
     }
   }
@@ -239,9 +240,9 @@ final class PostgresAppend {
         .qualify(PRUNE_TEMPLATE)
         .formatted(
             RowId.newestRevision(ids),
-            RevisionLog.BATCHES_REMEMBERED,
+            CommitLog.BATCHES_REMEMBERED,
             "'{" + all + "}'::bigint[]",
-            RevisionLog.PRUNE_ROWS_MAX,
-            RevisionLog.PRUNE_ROWS_MAX);
+            LogUpkeep.PRUNE_ROWS_MAX,
+            LogUpkeep.PRUNE_ROWS_MAX);
   }
 }

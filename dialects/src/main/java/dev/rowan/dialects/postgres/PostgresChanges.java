@@ -2,11 +2,11 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.Columns;
+import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog.Changes;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
 import dev.rowan.dialects.sql.Rendered;

@@ -2,8 +2,8 @@ package dev.rowan.dialects.postgres;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.postgres.PostgresSource.Use;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.ServerDatabase;
@@ -118,7 +118,7 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   @Override
-  public RevisionLog openLog() throws LogException {
+  public SharedLog openLog() throws LogException {
     HikariDataSource pool = open();
     if (pooled && !properties.containsKey(POOLER)) {
       LOG.atInfo()

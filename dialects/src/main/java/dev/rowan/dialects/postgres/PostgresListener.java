@@ -1,6 +1,6 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -72,7 +72,7 @@ final class PostgresListener implements AutoCloseable {
     return sender;
   }
 
-  /** Waits as {@link RevisionLog#awaitAppend} does. */
+  /** Waits as {@link SharedLog#awaitAppend} does. */
   long await(Duration atMost) throws InterruptedException {
     Connection listening = connected();
     if (listening != null) {
@@ -84,7 +84,7 @@ final class PostgresListener implements AutoCloseable {
       }
     }
     pause(atMost);
-    return RevisionLog.NO_NOTIFICATION;
+    return SharedLog.NO_NOTIFICATION;
   }
 
   private long heard(Connection listening, Duration atMost) throws SQLException {
@@ -97,17 +97,17 @@ final class PostgresListener implements AutoCloseable {
       PGNotification[] notifications = postgres.getNotifications(millis);
       check(listening, notifications.length > 0);
       long position = newest(notifications);
-      if (position != RevisionLog.NO_NOTIFICATION) {
+      if (position != SharedLog.NO_NOTIFICATION) {
         return position;
       }
       left = atMost.toNanos() - (System.nanoTime() - began);
     }
-    return RevisionLog.NO_NOTIFICATION;
+    return SharedLog.NO_NOTIFICATION;
   }
 
   private long newest(PGNotification[] notifications) {
     String own = Long.toString(sender) + SEPARATOR;
-    long newest = RevisionLog.NO_NOTIFICATION;
+    long newest = SharedLog.NO_NOTIFICATION;
     for (PGNotification notification : notifications) {
       String text = notification.getParameter();
       if (!text.startsWith(own)) {
@@ -123,7 +123,7 @@ final class PostgresListener implements AutoCloseable {
       return Long.parseLong(text.substring(text.indexOf(SEPARATOR) + 1));
     } catch (NumberFormatException e) {
       LOG.debug("a notification that is not Rowan's", e);
-      return RevisionLog.NO_NOTIFICATION;
+      return SharedLog.NO_NOTIFICATION;
     }
   }
 

@@ -1,9 +1,11 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.server.AppendTime;
 import dev.rowan.dialects.server.ServerFilling;
 import dev.rowan.dialects.server.ServerLog;

@@ -1,6 +1,6 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.RevisionLog.LogSize;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -2,7 +2,7 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class PostgresTurn {
     this.take =
         new PostgresChanges.Search(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
-            "SET LOCAL lock_timeout = " + RevisionLog.TURN_WAIT_MAX.toMillis(),
+            "SET LOCAL lock_timeout = " + SharedLog.TURN_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
             "SELECT pg_advisory_xact_lock(" + schema.turnLock() + ")",
             // The append waits for locks like any other.

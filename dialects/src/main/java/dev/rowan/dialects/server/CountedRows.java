@@ -1,12 +1,12 @@
 package dev.rowan.dialects.server;
 
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog.Changes;
-import dev.rowan.dialects.RevisionLog.LoadVisitor;
-import dev.rowan.dialects.RevisionLog.ScanVisitor;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Rendered;
 import dev.rowan.dialects.sql.Sql;

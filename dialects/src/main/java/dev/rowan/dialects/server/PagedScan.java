@@ -1,7 +1,7 @@
 package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Columns;
-import dev.rowan.dialects.RevisionLog.ScanVisitor;
+import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.sql.Rendered;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -3,8 +3,8 @@ package dev.rowan.dialects.server;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.sql.Rendered;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
@@ -143,7 +143,7 @@ public abstract class ServerDatabase {
    * @throws LogException.Unavailable if the database cannot be reached, or rejects
    * @throws LogException.Corrupt if it holds tables that aren't Rowan's, or a newer Rowan's
    */
-  public abstract RevisionLog openLog() throws LogException;
+  public abstract SharedLog openLog() throws LogException;
 
   /** Creates what is missing, and opens the pool. */
   protected final HikariDataSource open() throws LogException {

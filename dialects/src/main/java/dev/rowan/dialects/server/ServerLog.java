@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Columns;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
@@ -11,7 +13,9 @@ import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogScans.ScanVisitor;
+import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.LazyWrites;
@@ -35,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>The tables hold one head for each batch. An append inserts the next one, whose primary key
  * lets only one instance through.
  */
-public abstract class ServerLog implements RevisionLog {
+public abstract class ServerLog implements SharedLog {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
 
   /** The instance that appends a multiple of this position deletes as many of the oldest heads. */
@@ -61,8 +65,8 @@ public abstract class ServerLog implements RevisionLog {
   }
 
   @Override
-  public final boolean shared() {
-    return true;
+  public final boolean local() {
+    return false;
   }
 
   /** Rejects a head that is older than one that was known before it was read. */

@@ -1,13 +1,13 @@
 package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.ChangesPage;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogReads;
-import dev.rowan.dialects.RevisionLog.Changes;
-import dev.rowan.dialects.RevisionLog.LoadVisitor;
-import dev.rowan.dialects.RevisionLog.ScanVisitor;
+import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.server.ServerLog.HeadCheck;
 import dev.rowan.dialects.sql.Rendered;
@@ -98,7 +98,7 @@ public abstract class ServerReads {
 
   protected abstract void endSnapshot(Connection connection) throws SQLException;
 
-  /** Reads what {@link dev.rowan.dialects.RevisionLog#changesSince} returns. */
+  /** Reads what {@link dev.rowan.dialects.CommitLog#changesSince} returns. */
   protected abstract Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException;
 
@@ -118,7 +118,7 @@ public abstract class ServerReads {
   }
 
   /**
-   * Reads what {@link dev.rowan.dialects.RevisionLog#scan} gives to a visitor.
+   * Reads what {@link dev.rowan.dialects.LogScans#scan} gives to a visitor.
    *
    * @param check rejects the head before the visitor gets it
    */

@@ -6,6 +6,7 @@ import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.RevisionLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -202,7 +203,7 @@ public final class MemberFile implements AutoCloseable {
     log.prune(ids);
   }
 
-  /** Does what {@link RevisionLog#keepHistory} does, also in each file that replaces this one. */
+  /** Does what {@link LogUpkeep#keepHistory} does, also in each file that replaces this one. */
   public synchronized void keepHistory(List<ByteString> without) throws LogException {
     write();
     History _ = log.keepHistory(without);
@@ -233,7 +234,7 @@ public final class MemberFile implements AutoCloseable {
     log.idle();
   }
 
-  /** Takes a step of {@link RevisionLog#defragment}. */
+  /** Takes a step of {@link LogUpkeep#defragment}. */
   public synchronized boolean defragment() throws LogException {
     return log.defragment();
   }

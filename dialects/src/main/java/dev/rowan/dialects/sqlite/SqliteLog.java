@@ -109,8 +109,8 @@ public final class SqliteLog implements RevisionLog {
   }
 
   @Override
-  public boolean shared() {
-    return false;
+  public boolean local() {
+    return true;
   }
 
   @Override

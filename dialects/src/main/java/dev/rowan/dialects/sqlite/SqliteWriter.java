@@ -2,11 +2,12 @@ package dev.rowan.dialects.sqlite;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -247,7 +248,7 @@ final class SqliteWriter implements AutoCloseable {
       deleteOne.setLong(1, ids[next]);
       deleteOne.executeUpdate();
     }
-    forgetMeta.setLong(1, RevisionLog.PRUNE_ROWS_MAX);
+    forgetMeta.setLong(1, LogUpkeep.PRUNE_ROWS_MAX);
     forgetMeta.executeUpdate();
     connection.commit();
   }
@@ -255,7 +256,7 @@ final class SqliteWriter implements AutoCloseable {
   /** Notes the newest revision of which a row is missing, without a commit. */
   void notePruned(long revision) throws SQLException {
     notePruned.setLong(1, revision);
-    notePruned.setLong(2, RevisionLog.BATCHES_REMEMBERED);
+    notePruned.setLong(2, CommitLog.BATCHES_REMEMBERED);
     notePruned.executeUpdate();
   }
 

@@ -2,7 +2,7 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogUpkeep;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +52,7 @@ final class SqliteWrites implements AutoCloseable {
   }
 
   static void checkPruned(long[] ids) {
-    if (ids.length > RevisionLog.PRUNE_ROWS_MAX) {
+    if (ids.length > LogUpkeep.PRUNE_ROWS_MAX) {
       throw new IllegalArgumentException(ids.length + " rows to prune at once");
     }
   }

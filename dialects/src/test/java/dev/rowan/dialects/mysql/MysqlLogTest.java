@@ -14,9 +14,9 @@ import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.harness.Suite;
@@ -67,7 +67,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Override
-  protected void execute(String databaseName, String sql) throws SQLException {
+  public void execute(String databaseName, String sql) throws SQLException {
     Server.execute(databaseName, sql);
   }
 
@@ -234,7 +234,7 @@ final class MysqlLogTest extends ServerLogContract {
     Server.execute(
         database, "CREATE TRIGGER slow BEFORE INSERT ON log FOR EACH ROW DO SLEEP(0.02)");
     Server.execute("", "SET GLOBAL max_statement_time = 0.5");
-    try (RevisionLog limited = open()) {
+    try (SharedLog limited = open()) {
       limited.append(deletions(50));
     } finally {
       Server.execute("", "SET GLOBAL max_statement_time = 0");
@@ -256,7 +256,7 @@ final class MysqlLogTest extends ServerLogContract {
     String variable = setting.substring(0, setting.indexOf(' '));
     List<LogRow> rows = new ArrayList<>();
     Server.execute("", "SET GLOBAL " + setting);
-    try (RevisionLog opened = Server.open(Server.newDatabase())) {
+    try (SharedLog opened = Server.open(Server.newDatabase())) {
       Head fresh = opened.head();
       Batches next = new Batches(fresh);
       for (int i = 0; i < 10; i++) {

@@ -1,7 +1,7 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.MysqlServer;
@@ -73,11 +73,11 @@ final class Server {
     return name;
   }
 
-  static RevisionLog open(String database) throws LogException {
+  static SharedLog open(String database) throws LogException {
     return open(host(), database, login());
   }
 
-  static RevisionLog open(String hosts, String database, Map<String, String> login)
+  static SharedLog open(String hosts, String database, Map<String, String> login)
       throws LogException {
     return new MysqlDatabase(hosts, database, login).openLog();
   }

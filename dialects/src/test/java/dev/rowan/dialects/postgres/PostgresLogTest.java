@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.RevisionLog.Changes;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.dialects.sql.Rendered;
@@ -56,7 +56,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Override
-  protected void execute(String databaseName, String sql) throws SQLException {
+  public void execute(String databaseName, String sql) throws SQLException {
     Server.execute(databaseName.isEmpty() ? "postgres" : databaseName, sql);
   }
 
@@ -88,19 +88,19 @@ final class PostgresLogTest extends ServerLogContract {
   void othersAreToldOfAnAppendAndTheAppendingOneIsNot() throws Exception {
     Duration soon = Duration.ofMillis(100);
     Duration atLast = Duration.ofSeconds(20);
-    try (RevisionLog other = open()) {
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
-      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    try (SharedLog other = open()) {
+      assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
+      assertThat(other.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
       log.append(batches.next(batches.put("a", "1")));
 
       assertThat(other.awaitAppend(atLast)).isEqualTo(batches.head().position());
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+      assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
     }
   }
 
   @Test
   void oneInstanceHasTheTurnAtATimeAndAppendsGoOnWithoutOne() throws Exception {
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       Head before = batches.head();
       assertThat(take(log)).isNotNull();
       assertThat(take(other)).isNull();
@@ -119,7 +119,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Test
   void turnEndsWithTheAppend() throws Exception {
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();
       log.append(batches.next(batches.put("a", "1")));
 
@@ -133,7 +133,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Test
   void turnEndsWithAnAppendThatIsOvertaken() throws Exception {
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       Batches stale = new Batches(batches.head());
       Batch late = stale.next(stale.put("a", "1"));
       assertThat(take(log)).isNotNull();
@@ -148,7 +148,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Test
   void turnTellsOfMoreThanOneStatementFinds() throws Exception {
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       Head before = batches.head();
       for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {
         other.append(batches.next(batches.put("a", "" + i)));
@@ -162,7 +162,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Test
   void whoStandsStillLosesTheTurn() throws Exception {
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();
       await().until(() -> take(other) != null);
       other.endTurn();
@@ -172,31 +172,31 @@ final class PostgresLogTest extends ServerLogContract {
     }
   }
 
-  private @Nullable Changes take(RevisionLog instance) {
+  private @Nullable Changes take(SharedLog instance) {
     return instance.takeTurn(batches.head(), 100);
   }
 
   @Test
   void whatAnybodyNotifiesIsNoPosition() throws Exception {
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
     Server.execute(database, "NOTIFY rowan, 'hello'");
-    assertThat(log.awaitAppend(Duration.ofMillis(300))).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    assertThat(log.awaitAppend(Duration.ofMillis(300))).isEqualTo(SharedLog.NO_NOTIFICATION);
   }
 
   @Test
   void listensAgainAfterItsConnectionWasCut() throws Exception {
     Duration soon = Duration.ofMillis(100);
-    try (RevisionLog other = open()) {
-      assertThat(log.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
-      assertThat(other.awaitAppend(soon)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    try (SharedLog other = open()) {
+      assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
+      assertThat(other.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
       Server.execute(
           "postgres",
           "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'LISTEN rowan'"
               + " AND datname = '"
               + database
               + "'");
-      long told = RevisionLog.NO_NOTIFICATION;
-      for (int i = 0; told == RevisionLog.NO_NOTIFICATION && i < 600; i++) {
+      long told = SharedLog.NO_NOTIFICATION;
+      for (int i = 0; told == SharedLog.NO_NOTIFICATION && i < 600; i++) {
         log.append(batches.next(batches.put("a", "1")));
         told = other.awaitAppend(soon);
       }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,11 +25,11 @@ final class PostgresSchemaTest {
     Server.execute("postgres", "CREATE DATABASE " + database);
   }
 
-  private RevisionLog open() throws LogException {
+  private SharedLog open() throws LogException {
     return Server.open(database);
   }
 
-  private RevisionLog open(String schema) throws LogException {
+  private SharedLog open(String schema) throws LogException {
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("currentSchema", schema);
     return Server.open(Server.host(), database, properties);
@@ -37,12 +37,12 @@ final class PostgresSchemaTest {
 
   @Test
   void storesInTwoSchemasAreIndependent() throws Exception {
-    try (RevisionLog one = open("one");
-        RevisionLog other = open("Two");
-        RevisionLog another = open("two")) {
+    try (SharedLog one = open("one");
+        SharedLog other = open("Two");
+        SharedLog another = open("two")) {
       assertThat(one.head().clusterId()).isNotEqualTo(other.head().clusterId());
-      assertThat(other.awaitAppend(SOON)).isEqualTo(RevisionLog.NO_NOTIFICATION);
-      assertThat(another.awaitAppend(SOON)).isEqualTo(RevisionLog.NO_NOTIFICATION);
+      assertThat(other.awaitAppend(SOON)).isEqualTo(SharedLog.NO_NOTIFICATION);
+      assertThat(another.awaitAppend(SOON)).isEqualTo(SharedLog.NO_NOTIFICATION);
       Batches ones = new Batches(one.head());
       Batches others = new Batches(other.head());
 
@@ -62,11 +62,11 @@ final class PostgresSchemaTest {
   /** A pg_dump leaves a pooler's connection with an empty path. Here every session has one. */
   @Test
   void searchPathThatSomebodyEmptiedDoesNotMatter() throws Exception {
-    try (RevisionLog log = open()) {
+    try (SharedLog log = open()) {
       Batches batches = new Batches(log.head());
       Server.execute("postgres", "ALTER DATABASE " + database + " SET search_path = ''");
       Server.endSessions(database);
-      try (RevisionLog named = open("public")) {
+      try (SharedLog named = open("public")) {
         named.append(batches.next(batches.put("a", "1")));
 
         // The first attempts get connections that the server closed.
@@ -96,12 +96,12 @@ final class PostgresSchemaTest {
   @Test
   void storeIsFoundWhereItIs() throws Exception {
     long clusterId;
-    try (RevisionLog log = open()) {
+    try (SharedLog log = open()) {
       clusterId = log.head().clusterId();
     }
     Server.execute(database, "CREATE SCHEMA postgres");
 
-    try (RevisionLog log = open()) {
+    try (SharedLog log = open()) {
       assertThat(log.head().clusterId()).isEqualTo(clusterId);
     }
   }
@@ -116,7 +116,7 @@ final class PostgresSchemaTest {
                 + " CREATE SCHEMA AUTHORIZATION %1$s; GRANT ALL ON SCHEMA public TO %1$s")
             .formatted(app));
     long clusterId;
-    try (RevisionLog log = Server.open(Server.host(), database, Map.of("user", app))) {
+    try (SharedLog log = Server.open(Server.host(), database, Map.of("user", app))) {
       clusterId = log.head().clusterId();
     }
     Map<String, String> clone = new HashMap<>(Map.of("user", app + "_clone"));
@@ -130,7 +130,7 @@ final class PostgresSchemaTest {
         .hasMessageContaining(app + " has one");
 
     clone.put("currentSchema", app);
-    try (RevisionLog log = Server.open(Server.host(), database, clone)) {
+    try (SharedLog log = Server.open(Server.host(), database, clone)) {
       assertThat(log.head().clusterId()).isEqualTo(clusterId);
     }
     open("public").close();
@@ -142,7 +142,7 @@ final class PostgresSchemaTest {
   /** Instances of the first releases, which knew no schemas, take turns with new ones. */
   @Test
   void turnInTheDefaultSchemaIsThatOfOlderReleases() throws Exception {
-    try (RevisionLog log = open();
+    try (SharedLog log = open();
         Connection older = Server.connect(database)) {
       older.setAutoCommit(false);
       older.createStatement().execute("SELECT pg_advisory_xact_lock(" + 0x526f77616e547572L + ")");

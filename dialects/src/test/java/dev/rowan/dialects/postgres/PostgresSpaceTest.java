@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.harness.Suite;
 import java.sql.SQLException;
@@ -59,7 +60,7 @@ final class PostgresSpaceTest {
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(() -> {
-          RevisionLog.LogSize size = log.size();
+          LogUpkeep.LogSize size = log.size();
           assertThat(size.bytesInUse()).isBetween(from, to).isLessThanOrEqualTo(size.bytes());
         });
   }
@@ -101,9 +102,9 @@ final class PostgresSpaceTest {
   void whatIsPrunedIsFreeOnceDefragmentedThoughTheRestIsLarger() throws Exception {
     List<LogRow> rows = append(1500);
     append(16);
-    for (int i = 0; i < ROWS; i += RevisionLog.PRUNE_ROWS_MAX) {
+    for (int i = 0; i < ROWS; i += LogUpkeep.PRUNE_ROWS_MAX) {
       log.prune(
-          rows.subList(i, i + RevisionLog.PRUNE_ROWS_MAX).stream().mapToLong(LogRow::id).toArray());
+          rows.subList(i, i + LogUpkeep.PRUNE_ROWS_MAX).stream().mapToLong(LogRow::id).toArray());
     }
 
     log.defragment();

@@ -8,7 +8,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Repeating;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.harness.Suite;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -31,7 +31,7 @@ final class PostgresStandbyTest {
 
   private final String database = Server.newDatabase();
   private final String theirs = Server.newDatabase();
-  private RevisionLog log;
+  private SharedLog log;
   private Batches batches;
   private Repeating notifying;
 
@@ -75,7 +75,7 @@ final class PostgresStandbyTest {
   @Test
   void appendsDoNotWaitForNotificationsInOtherDatabases() throws Exception {
     // An instance notifies others only if it could listen itself.
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
 
     log.append(batches.next(batches.put("a", "1")));
 
@@ -94,7 +94,7 @@ final class PostgresStandbyTest {
     Map<String, String> impatient = new HashMap<>(Server.login());
     impatient.put("socketTimeout", "2");
     Batch batch = batches.next(batches.put("a", "1"));
-    try (RevisionLog waiting = Server.open(Server.host(), database, impatient)) {
+    try (SharedLog waiting = Server.open(Server.host(), database, impatient)) {
       assertThatThrownBy(() -> waiting.append(batch)).isInstanceOf(LogException.class);
       assertThatThrownBy(() -> waiting.append(batch)).isInstanceOf(LogException.class);
       await().until(() -> waiting(database, LOCK) == 0);

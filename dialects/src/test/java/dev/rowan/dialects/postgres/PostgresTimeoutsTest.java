@@ -10,7 +10,7 @@ import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Databases
 final class PostgresTimeoutsTest {
   private final String database = Server.newDatabase();
-  private RevisionLog log;
+  private SharedLog log;
 
   @BeforeEach
   void open() throws LogException {
@@ -79,7 +79,7 @@ final class PostgresTimeoutsTest {
   }
 
   /** A pooler would give the settings of a session to its other clients. */
-  private RevisionLog open(String pooler) throws LogException {
+  private SharedLog open(String pooler) throws LogException {
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("pooler", pooler);
     return Server.open(Server.host(), database, properties);
@@ -88,7 +88,7 @@ final class PostgresTimeoutsTest {
   @ParameterizedTest
   @ValueSource(strings = {"false", "true"})
   void loadOutlastsThem(String pooler) throws Exception {
-    try (RevisionLog loading = open(pooler)) {
+    try (SharedLog loading = open(pooler)) {
       outlastsTimeouts("log", () -> Loaded.from(loading));
     }
   }
@@ -97,7 +97,7 @@ final class PostgresTimeoutsTest {
   @ValueSource(strings = {"false", "true"})
   void importOutlastsThem(String pooler) throws Exception {
     Batches rows = new Batches(log.head());
-    try (RevisionLog empty = open(pooler)) {
+    try (SharedLog empty = open(pooler)) {
       outlastsTimeouts(
           "log",
           () -> {
@@ -138,7 +138,7 @@ final class PostgresTimeoutsTest {
         batches.next(IntStream.range(0, 50).mapToObj(i -> batches.delete("key" + i)).toList());
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("socketTimeout", "1");
-    try (RevisionLog impatient = Server.open(Server.host(), database, properties)) {
+    try (SharedLog impatient = Server.open(Server.host(), database, properties)) {
       assertThatThrownBy(() -> impatient.append(batch)).isInstanceOf(LogException.class);
       await()
           .ignoreExceptionsInstanceOf(LogException.class)
@@ -150,10 +150,10 @@ final class PostgresTimeoutsTest {
   @Test
   void instanceListensLongerThanSessionsMayBeIdle() throws Exception {
     Batches batches = new Batches(log.head());
-    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
     limit("idle_session_timeout");
-    try (RevisionLog other = Server.open(database)) {
-      assertThat(other.awaitAppend(Duration.ofSeconds(1))).isEqualTo(RevisionLog.NO_NOTIFICATION);
+    try (SharedLog other = Server.open(database)) {
+      assertThat(other.awaitAppend(Duration.ofSeconds(1))).isEqualTo(SharedLog.NO_NOTIFICATION);
 
       log.append(batches.next(batches.put("a", "1")));
 
@@ -167,7 +167,7 @@ final class PostgresTimeoutsTest {
     Batches batches = new Batches(log.head());
     Batch batch = batches.next(batches.put("a", "1"));
     limit("lock_timeout");
-    try (RevisionLog limited = Server.open(database);
+    try (SharedLog limited = Server.open(database);
         Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
       assertThat(limited.takeTurn(limited.head(), 100)).isNotNull();

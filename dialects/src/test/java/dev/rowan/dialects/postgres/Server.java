@@ -1,7 +1,7 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.harness.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,11 +48,11 @@ final class Server {
     return Map.of("user", "postgres", "password", "postgres");
   }
 
-  static RevisionLog open(String database) throws LogException {
+  static SharedLog open(String database) throws LogException {
     return open(host(), database, login());
   }
 
-  static RevisionLog open(String hosts, String database, Map<String, String> login)
+  static SharedLog open(String hosts, String database, Map<String, String> login)
       throws LogException {
     return new PostgresDatabase(hosts, database, login).openLog();
   }

@@ -3,10 +3,10 @@ package dev.rowan.dialects.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogFixture;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import java.sql.SQLException;
@@ -23,23 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a history must do that several instances share, some of them of older versions. */
-public abstract class ServerHistoryContract extends FillingContract {
-  private static final Logger LOG = LoggerFactory.getLogger(ServerHistoryContract.class);
+public interface ServerHistoryContract extends LogFixture {
+  Logger LOG = LoggerFactory.getLogger(ServerHistoryContract.class);
 
-  protected final String database;
-
-  /**
-   * @param database the database of this test, which doesn't exist or has an empty store
-   */
-  protected ServerHistoryContract(String database) {
-    this.database = database;
-  }
+  /** The database of this test. */
+  String databaseName();
 
   /** Runs statements in a database, or in none if its name is empty. */
-  protected abstract void execute(String databaseName, String sql) throws SQLException;
+  void execute(String databaseName, String sql) throws SQLException;
 
   @Test
-  void instancesThatKeepAHistoryAtOnceShareIt() throws Exception {
+  default void instancesThatKeepAHistoryAtOnceShareIt() throws Exception {
     Callable<History.State> keep =
         () -> {
           try (RevisionLog opened = open()) {
@@ -56,20 +50,20 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** The dump replaces only the tables that it names. */
   @Test
-  void historyOfAStoreThatADumpWithoutOneReplacedIsForgotten() throws Exception {
-    LogRow row = batches.put("a", "1");
+  default void historyOfAStoreThatADumpWithoutOneReplacedIsForgotten() throws Exception {
+    LogRow row = batches().put("a", "1");
     long[] ids = {row.id()};
-    log.append(batches.next(row, batches.put("a", "2")));
-    log.append(batches.compact(3));
-    log.keepHistory(List.of()).move(ids, new long[] {3});
+    log().append(batches().next(row, batches().put("a", "2")));
+    log().append(batches().compact(3));
+    log().keepHistory(List.of()).move(ids, new long[] {3});
     execute(
-        database,
+        databaseName(),
         "UPDATE store SET schema_version = 1, pruned_revision = 0;"
             + "DELETE FROM rowan_schema_history WHERE version = '2';"
             + ("INSERT INTO log VALUES (" + row.id() + ", 'a', 2, 1, 0, '1')"));
     reopen();
 
-    History history = log.keepHistory(List.of());
+    History history = log().keepHistory(List.of());
 
     assertThat(history.state()).isEqualTo(new History.State(1, 0, List.of()));
     assertThat(history.rows(ids)).containsExactly((LogRow) null);
@@ -79,17 +73,17 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** The one that prunes was opened before the store had a history. */
   @Test
-  void historyKnowsWhatOtherInstancesPruned() throws Exception {
-    LogRow first = batches.put("a", "1");
-    LogRow second = batches.put("a", "2");
+  default void historyKnowsWhatOtherInstancesPruned() throws Exception {
+    LogRow first = batches().put("a", "1");
+    LogRow second = batches().put("a", "2");
     try (RevisionLog other = open()) {
-      log.append(batches.next(first, second, batches.put("a", "3")));
-      log.append(batches.compact(4));
-      History history = log.keepHistory(List.of());
+      log().append(batches().next(first, second, batches().put("a", "3")));
+      log().append(batches().compact(4));
+      History history = log().keepHistory(List.of());
       assertThat(other.history()).isNull();
       assertThat(history.state().completeFrom()).isEqualTo(1);
 
-      assertThat(other.head()).isEqualTo(batches.head()); // as each instance looks now and then
+      assertThat(other.head()).isEqualTo(batches().head()); // as each instance looks now and then
       other.prune(new long[] {first.id()});
 
       assertThat(history.state().completeFrom()).isEqualTo(4);
@@ -99,14 +93,14 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** Instances of older versions run on until they are upgraded. They know of no history. */
   @Test
-  void historyNoticesWhatAnOlderVersionPruned() throws Exception {
-    LogRow first = batches.put("a", "1");
-    LogRow second = batches.put("a", "2");
-    log.append(batches.next(first, second, batches.put("a", "3")));
-    log.append(batches.compact(4));
-    History history = log.keepHistory(List.of());
+  default void historyNoticesWhatAnOlderVersionPruned() throws Exception {
+    LogRow first = batches().put("a", "1");
+    LogRow second = batches().put("a", "2");
+    log().append(batches().next(first, second, batches().put("a", "3")));
+    log().append(batches().compact(4));
+    History history = log().keepHistory(List.of());
     execute(
-        database,
+        databaseName(),
         "DELETE FROM log WHERE id = " + second.id() + "; UPDATE store SET pruned_revision = 3");
 
     history.move(new long[] {first.id()}, new long[] {3});
@@ -116,14 +110,14 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** A key that changes rarely has older garbage than others. */
   @Test
-  void historyNoticesThatAnOlderVersionPrunedAnOlderRow() throws Exception {
-    LogRow first = batches.put("a", "1");
-    LogRow second = batches.put("b", "1");
-    log.append(batches.next(first, second, batches.put("b", "2"), batches.put("a", "2")));
-    log.append(batches.compact(5));
-    History history = log.keepHistory(List.of());
+  default void historyNoticesThatAnOlderVersionPrunedAnOlderRow() throws Exception {
+    LogRow first = batches().put("a", "1");
+    LogRow second = batches().put("b", "1");
+    log().append(batches().next(first, second, batches().put("b", "2"), batches().put("a", "2")));
+    log().append(batches().compact(5));
+    History history = log().keepHistory(List.of());
     history.move(new long[] {second.id()}, new long[] {4});
-    execute(database, "DELETE FROM log WHERE id = " + first.id());
+    execute(databaseName(), "DELETE FROM log WHERE id = " + first.id());
     assertThat(history.state().completeFrom()).isEqualTo(1);
 
     history.move(new long[] {first.id(), second.id()}, new long[] {5, 4});
@@ -133,21 +127,21 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** While they are restarted one after the other, each has its own list of prefixes. */
   @Test
-  void historyBeginsAgainWhileAnInstanceDropsRowsThatOthersKeep() throws Exception {
+  default void historyBeginsAgainWhileAnInstanceDropsRowsThatOthersKeep() throws Exception {
     ByteString some = ByteString.copyFromUtf8("some/");
     ByteString more = ByteString.copyFromUtf8("more/");
-    LogRow first = batches.put("some/a", "1");
-    LogRow second = batches.put("some/a", "2");
-    log.append(batches.next(first, second, batches.put("some/a", "3")));
-    log.append(batches.compact(3));
-    History old = log.keepHistory(List.of(some));
+    LogRow first = batches().put("some/a", "1");
+    LogRow second = batches().put("some/a", "2");
+    log().append(batches().next(first, second, batches().put("some/a", "3")));
+    log().append(batches().compact(3));
+    History old = log().keepHistory(List.of(some));
     try (RevisionLog other = open()) {
       other.keepHistory(List.of(some, more));
       old.move(new long[] {first.id()}, new long[] {0});
       assertThat(old.state().completeFrom()).as("nobody keeps the row").isEqualTo(1);
       other.keepHistory(List.of(more));
       assertThat(old.state().completeFrom()).isEqualTo(3);
-      log.append(batches.compact(4));
+      log().append(batches().compact(4));
 
       old.move(new long[] {second.id()}, new long[] {0});
 
@@ -157,28 +151,28 @@ public abstract class ServerHistoryContract extends FillingContract {
 
   /** Two may lead for a moment. */
   @Test
-  void instancesThatMoveTheSameRowsKeepEachOnce() throws Exception {
+  default void instancesThatMoveTheSameRowsKeepEachOnce() throws Exception {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
-      rows.add(batches.put("key" + i, "value"));
+      rows.add(batches().put("key" + i, "value"));
     }
-    log.append(batches.next(rows));
+    log().append(batches().next(rows));
     long[] ids = rows.stream().mapToLong(LogRow::id).toArray();
-    log.keepHistory(List.of());
+    log().keepHistory(List.of());
     try (RevisionLog other = open();
         ExecutorService threads = Executors.newFixedThreadPool(2)) {
-      Callable<Integer> mine = () -> moveAll(log, ids);
+      Callable<Integer> mine = () -> moveAll(log(), ids);
       Callable<Integer> theirs = () -> moveAll(other, ids);
       for (Future<Integer> moved : threads.invokeAll(List.of(mine, theirs))) {
         assertThat(moved.get()).isEqualTo(ids.length);
       }
     }
 
-    History history = Objects.requireNonNull(log.history());
+    History history = Objects.requireNonNull(log().history());
     assertThat(history.rows(ids)).isEqualTo(rows);
     long bytes = rows.stream().mapToLong(row -> row.key().size() + row.value().size()).sum();
     assertThat(history.state()).isEqualTo(new History.State(1, bytes, List.of()));
-    assertThat(Loaded.from(log).rows()).isEmpty();
+    assertThat(Loaded.from(log()).rows()).isEmpty();
   }
 
   private static int moveAll(RevisionLog log, long[] ids) throws LogException {

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.Loaded;
@@ -16,7 +17,9 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.Repeating;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.SharedLog;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -34,14 +37,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a log on a database server must do, where several instances append to it. */
-public abstract class ServerLogContract extends ServerHistoryContract {
+public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
+    implements FillingContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
+
+  protected final String database;
 
   /**
    * @param database the database of this test, which doesn't exist or has an empty store
    */
   protected ServerLogContract(String database) {
-    super(database);
+    this.database = database;
+  }
+
+  @Override
+  public final String databaseName() {
+    return database;
   }
 
   /** Returns the name of a database that doesn't exist. */
@@ -63,7 +74,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   }
 
   @Override
-  protected final RevisionLog open() throws LogException {
+  public final SharedLog open() throws LogException {
     return database(database).openLog();
   }
 
@@ -72,7 +83,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
     String fresh = newDatabase();
     Callable<Long> start =
         () -> {
-          try (RevisionLog opened = database(fresh).openLog()) {
+          try (SharedLog opened = database(fresh).openLog()) {
             return opened.head().clusterId();
           }
         };
@@ -95,8 +106,8 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   /** Lets two new instances append at the same time, and checks the log. */
   protected final void raceInstances() throws Exception {
     int each = 300;
-    try (RevisionLog one = open();
-        RevisionLog other = open();
+    try (SharedLog one = open();
+        SharedLog other = open();
         ExecutorService threads = Executors.newFixedThreadPool(2)) {
       Callable<Integer> mine = () -> race(one, "a", each);
       Callable<Integer> theirs = () -> race(other, "b", each);
@@ -233,7 +244,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
     execute("", "CREATE DATABASE " + shared);
     execute(shared, "CREATE TABLE theirs (x int); INSERT INTO theirs VALUES (1)");
 
-    try (RevisionLog opened = database(shared).openLog()) {
+    try (SharedLog opened = database(shared).openLog()) {
       assertThat(opened.head().revision()).isEqualTo(1);
     }
   }
@@ -241,7 +252,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   @Test
   void fillingIsRejectedIfAnInstanceWasFaster() throws Exception {
     LogRow row = batches.put("a", "1");
-    try (RevisionLog other = open();
+    try (SharedLog other = open();
         Filling filling = log.fill()) {
       filling.add(List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0)), List.of());
       other.append(batches.next(row));
@@ -257,7 +268,7 @@ public abstract class ServerLogContract extends ServerHistoryContract {
   void fillingIsRejectedIfAnotherAddedTheSameRowsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
-    try (RevisionLog other = open();
+    try (SharedLog other = open();
         Filling late = log.fill()) {
       try (Filling first = other.fill()) {
         first.add(rows, List.of());
@@ -301,8 +312,19 @@ public abstract class ServerLogContract extends ServerHistoryContract {
     InstanceRow self = new InstanceRow(2, 2, "b", List.of());
     log.announce(new InstanceRow(1, 1, "a", List.of()));
     execute(database, "UPDATE instance SET seen = seen + INTERVAL '1' HOUR");
-    try (RevisionLog other = open()) {
+    try (SharedLog other = open()) {
       assertThat(other.announce(self)).containsExactly(self);
     }
+  }
+
+  @Test
+  void instanceThatAnnouncesItselfLivesUntilItLeaves() throws LogException {
+    InstanceRow self =
+        new InstanceRow(Long.MIN_VALUE, -1, "a \u00e9", List.of("http://a:1", "http://b"));
+
+    assertThat(log.announce(self)).containsExactly(self);
+    assertThat(log.announce(self)).containsExactly(self);
+    log.leave(self);
+    assertThat(log.announce(self)).containsExactly(self);
   }
 }

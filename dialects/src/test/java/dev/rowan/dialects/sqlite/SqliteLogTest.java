@@ -11,6 +11,7 @@ import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.dialects.Scanned;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,11 +33,11 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class SqliteLogTest extends FillingContract {
+final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements FillingContract {
   @TempDir Path folder;
 
   @Override
-  protected RevisionLog open() throws LogException {
+  public RevisionLog open() throws LogException {
     return SqliteLog.open(file(), true);
   }
 

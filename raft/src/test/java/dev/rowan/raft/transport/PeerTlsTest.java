@@ -57,7 +57,7 @@ class PeerTlsTest {
             .trustManager(trusted.getCertificate())
             .endpointIdentificationAlgorithm("HTTPS")
             .build();
-    return new PeerTls.Fixed(server, client);
+    return new Fixed(server, client);
   }
 
   @Test
@@ -135,4 +135,6 @@ class PeerTlsTest {
       throw new IllegalStateException(e);
     }
   }
+
+  private record Fixed(SslContext server, SslContext client) implements PeerTls {}
 }

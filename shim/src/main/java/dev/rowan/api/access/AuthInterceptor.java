@@ -1,12 +1,13 @@
 package dev.rowan.api.access;
 
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.net.tls.SubjectNames;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
-import dev.rowan.store.auth.AuthState;
-import dev.rowan.store.auth.Caller;
-import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.Authenticator;
+import dev.rowan.store.Store;
+import dev.rowan.store.request.Credentials;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
@@ -46,27 +47,20 @@ public final class AuthInterceptor {
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Authenticator authenticator;
-  private final KeyIndex index;
-  private final ReadGate gate;
+  private final Store store;
   private final @Nullable SurvivorGate survivor;
   private final boolean certificatesNameUsers;
 
   /**
    * Makes the interceptor.
    *
-   * @param gate lets a call wait until this instance has read what others wrote
    * @param survivor null without a quorum
    * @param certificatesNameUsers {@code --client-cert-auth}
    */
   public AuthInterceptor(
-      Authenticator authenticator,
-      KeyIndex index,
-      ReadGate gate,
-      @Nullable SurvivorGate survivor,
-      boolean certificatesNameUsers) {
-    this.authenticator = authenticator;
-    this.index = index;
-    this.gate = gate;
+      Store store, @Nullable SurvivorGate survivor, boolean certificatesNameUsers) {
+    this.store = store;
+    this.authenticator = store.authenticator();
     this.survivor = survivor;
     this.certificatesNameUsers = certificatesNameUsers;
   }
@@ -121,7 +115,7 @@ public final class AuthInterceptor {
     ServerCall.Listener<Q> start() {
       boolean mustCatchUp =
           (rule.checkedOnce() && authenticator.shared())
-              || authenticator.positionToKnow(credentials) > index.view().position();
+              || authenticator.positionToKnow(credentials) > store.view().position();
       return mustCatchUp ? authorizeWhenCurrent() : authorize(!authenticator.shared());
     }
 
@@ -129,9 +123,9 @@ public final class AuthInterceptor {
       return AwaitedCall.start(this::await, call, () -> authorize(true));
     }
 
-    private void await(ReadGate.Read read) {
+    private void await(LinearizableRead read) {
       if (survivor == null || rule != CallRule.ROOT_CHECKED_ONCE) {
-        gate.whenCurrent(read);
+        store.whenCurrent(read);
         return;
       }
       // etcdctl gives the other calls only 5 s, and they promise no acknowledged write.
@@ -158,15 +152,15 @@ public final class AuthInterceptor {
   }
 
   private void check(CallRule rule, Credentials credentials) {
-    AuthState state = authenticator.state();
-    if (rule == CallRule.CHECKED_LATER || rule == CallRule.ALARM || !state.enabled()) {
+
+    if (rule == CallRule.CHECKED_LATER || rule == CallRule.ALARM || !authenticator.enabled()) {
       return;
     }
-    Caller caller = authenticator.caller(credentials);
+
     if (rule == CallRule.USER) {
-      state.requireUser(caller);
+      authenticator.requireUser(credentials);
     } else {
-      state.requireRoot(caller);
+      authenticator.requireRoot(credentials);
     }
   }
 
@@ -215,7 +209,7 @@ public final class AuthInterceptor {
     SSLSession session =
         certificatesNameUsers ? call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) : null;
     if (session != null && !headers.containsKey(GATEWAY)) {
-      return Credentials.ofCertificate(session);
+      return Credentials.ofCertificate(() -> SubjectNames.commonName(session));
     }
     return ForwardedCredentials.in(headers);
   }

@@ -1,7 +1,7 @@
 package dev.rowan.api.access;
 
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import java.util.ArrayList;
@@ -31,12 +31,12 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
    * @param beginning begins the call and returns its listener
    */
   static <Q> ServerCall.Listener<Q> start(
-      Consumer<ReadGate.Read> gate,
+      Consumer<LinearizableRead> gate,
       ServerCall<Q, ?> call,
       Supplier<ServerCall.Listener<Q>> beginning) {
     AwaitedCall<Q> awaited = new AwaitedCall<>();
     gate.accept(
-        new ReadGate.Read() {
+        new LinearizableRead() {
           @Override
           public void run() {
             if (!call.isCancelled()) {

@@ -1,5 +1,6 @@
 package dev.rowan.api.access;
 
+import dev.rowan.store.request.Credentials;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

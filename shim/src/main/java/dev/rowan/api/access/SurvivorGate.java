@@ -1,7 +1,7 @@
 package dev.rowan.api.access;
 
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.request.LinearizableRead;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The gate for calls that concern a member's own copy of the store, such as Snapshot. A call waits
- * at the {@link ReadGate}, so with a majority it sees every acknowledged write. If the member has
+ * like a linearizable read, so with a majority it sees every acknowledged write. If the member has
  * had no leader for longer than an election takes, the call runs on the copy as it is. Any thread.
  *
  * @param leaderless for how long this member has had no leader; zero while it has one
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * @param home the executor on which a call of the current thread runs
  */
 public record SurvivorGate(
-    Consumer<ReadGate.Read> gate,
+    Consumer<LinearizableRead> gate,
     Supplier<Duration> leaderless,
     Duration election,
     ScheduledExecutorService timer,
@@ -42,7 +42,7 @@ public record SurvivorGate(
    *
    * @param elections election timeouts without a leader, after which the majority counts as lost
    */
-  void whenCurrentOrAlone(int elections, ReadGate.Read read) {
+  void whenCurrentOrAlone(int elections, LinearizableRead read) {
     Waiting waiting = new Waiting(read, election.multipliedBy(elections), home.get());
     waiting.look();
     if (!waiting.decided.get()) {
@@ -50,13 +50,13 @@ public record SurvivorGate(
     }
   }
 
-  private final class Waiting implements ReadGate.Read {
-    private final ReadGate.Read read;
+  private final class Waiting implements LinearizableRead {
+    private final LinearizableRead read;
     private final Duration patience;
     private final Executor executor;
     private final AtomicBoolean decided = new AtomicBoolean();
 
-    Waiting(ReadGate.Read read, Duration patience, Executor executor) {
+    Waiting(LinearizableRead read, Duration patience, Executor executor) {
       this.read = read;
       this.patience = patience;
       this.executor = executor;

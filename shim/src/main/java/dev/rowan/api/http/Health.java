@@ -1,13 +1,11 @@
 package dev.rowan.api.http;
 
-import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.base.etcd.KeyRange;
+import com.google.protobuf.ByteString;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmType;
-import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.StoreView;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.HashMap;
@@ -36,8 +34,8 @@ public final class Health {
   static final List<String> READY_CHECKS =
       List.of("data_corruption", "serializable_read", "linearizable_read", "non_learner");
 
-  private final Consumer<ReadGate.Read> gate;
-  private final KeyIndex index;
+  private final Consumer<LinearizableRead> gate;
+  private final Supplier<StoreView> keys;
   private final Supplier<List<AlarmMember>> alarms;
   private final Leadership leadership;
   private final HealthMetrics metrics;
@@ -45,17 +43,17 @@ public final class Health {
   /**
    * Health checks of one store.
    *
-   * @param gate lets a linearizable read through, as {@link ReadGate#whenCurrent}
+   * @param gate lets a linearizable read through
    * @param alarms the active alarms, without blocking
    */
   public Health(
-      Consumer<ReadGate.Read> gate,
-      KeyIndex index,
+      Consumer<LinearizableRead> gate,
+      Supplier<StoreView> keys,
       Supplier<List<AlarmMember>> alarms,
       Leadership leadership,
       HealthMetrics metrics) {
     this.gate = gate;
-    this.index = index;
+    this.keys = keys;
     this.alarms = alarms;
     this.leadership = leadership;
     this.metrics = metrics;
@@ -192,32 +190,22 @@ public final class Health {
   }
 
   private CompletableFuture<String> serializableRead() {
-    readFirstKey();
-    return CompletableFuture.completedFuture(OK);
+    return CompletableFuture.completedFuture(readKey());
   }
 
   private CompletableFuture<String> linearizableRead() {
     CompletableFuture<String> result = new CompletableFuture<>();
     gate.accept(
-        new ReadGate.Read() {
-          @Override
-          public void run() {
-            readFirstKey();
-            result.complete(OK);
-          }
-
-          @Override
-          public void reject(EtcdException rejection) {
-            result.complete(rejection.error().text());
-          }
-        });
+        LinearizableRead.of(
+            () -> result.complete(readKey()),
+            rejection -> result.complete(rejection.error().text())));
     return result;
   }
 
-  /** Reads one key of the whole key space, as etcd's check does. */
-  private void readFirstKey() {
-    KeyIndexView view = index.view();
-    KeyRange all = KeyRange.all();
-    view.forEachLive(all.from(), all.to(), (key, row) -> false);
+  /** Looks up one key, as etcd's check does. */
+  private String readKey() {
+    StoreView view = keys.get();
+    long _ = view.rowAt(ByteString.EMPTY, view.revision());
+    return OK;
   }
 }

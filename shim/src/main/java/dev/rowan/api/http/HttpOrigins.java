@@ -1,7 +1,7 @@
 package dev.rowan.api.http;
 
-import dev.rowan.api.access.Credentials;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.net.tls.SubjectNames;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -100,7 +100,7 @@ public record HttpOrigins(
   }
 
   private static boolean hasName(SSLSession tls) {
-    String name = Credentials.commonName(tls);
+    String name = SubjectNames.commonName(tls);
     return name != null && !name.isEmpty();
   }
 

@@ -1,7 +1,6 @@
 package dev.rowan.api.lock;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.Credentials;
 import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -11,6 +10,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import dev.rowan.proto.v3electionpb.LeaderKey;
+import dev.rowan.store.request.Credentials;
 import io.grpc.Context;
 import io.grpc.StatusException;
 

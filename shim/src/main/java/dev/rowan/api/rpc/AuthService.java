@@ -1,8 +1,8 @@
 package dev.rowan.api.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.Authenticator;
-import dev.rowan.api.access.Credentials;
+import dev.rowan.api.access.JwtKey;
+import dev.rowan.api.access.Passwords;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.proto.authpb.User;
@@ -42,18 +42,11 @@ import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import dev.rowan.proto.etcdserverpb.AuthenticateRequest;
 import dev.rowan.proto.etcdserverpb.AuthenticateResponse;
 import dev.rowan.store.Store;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.AuthCommand;
-import dev.rowan.store.auth.AuthState;
-import dev.rowan.store.auth.Caller;
-import dev.rowan.store.auth.JwtKey;
-import dev.rowan.store.auth.Passwords;
-import dev.rowan.store.auth.SimpleTokens;
-import dev.rowan.store.commit.ReadGate;
-import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Credentials;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.StreamObserver;
 import java.util.Base64;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,61 +59,41 @@ import org.slf4j.LoggerFactory;
 public final class AuthService extends AuthGrpc.AuthImplBase {
   private static final Logger log = LoggerFactory.getLogger(AuthService.class);
 
-  private final Authenticator authenticator;
+  private final Store store;
   private final @Nullable JwtKey jwt;
   private final Passwords passwords;
-  private final RequestChecks checks;
-  private final Sequencer sequencer;
-  private final ReadGate gate;
-  private final Executor hashing;
 
   /**
    * Makes the service.
    *
    * @param jwt signs tokens; null where tokens are simple
    */
-  public AuthService(
-      Store store,
-      Authenticator authenticator,
-      @Nullable JwtKey jwt,
-      Passwords passwords,
-      RequestChecks checks) {
-    this.authenticator = authenticator;
+  public AuthService(Store store, @Nullable JwtKey jwt, Passwords passwords) {
+
+    this.store = store;
     this.jwt = jwt;
     this.passwords = passwords;
-    this.checks = checks;
-    this.sequencer = store.sequencer();
-    this.gate = store.gate();
-    this.hashing = store.threads().hashing;
   }
 
   private <R> void submit(AuthCommand.OfClient<R> command, StreamObserver<R> reply) {
-    submit(command, Credentials.current(), reply);
-  }
-
-  private <R> void submit(
-      AuthCommand.OfClient<R> command, Credentials credentials, StreamObserver<R> reply) {
-    try {
-      Caller caller = authenticator.caller(credentials);
-      checks.size(command.request());
-      sequencer.submit(new Command.Auth<>(command), caller, reply);
-    } catch (EtcdException rejection) {
-      reply.onError(rejection);
-    }
+    store.auth(command, Credentials.current(), reply);
   }
 
   private void onHashing(StreamObserver<?> reply, Runnable task) {
     try {
-      hashing.execute(() -> {
-        try {
-          task.run();
-        } catch (EtcdException rejection) {
-          reply.onError(rejection);
-        } catch (RuntimeException e) {
-          log.atError().setCause(e).log("a password could not be hashed or checked");
-          reply.onError(EtcdError.INTERNAL.exception());
-        }
-      });
+      store
+          .threads()
+          .hashing
+          .execute(() -> {
+            try {
+              task.run();
+            } catch (EtcdException rejection) {
+              reply.onError(rejection);
+            } catch (RuntimeException e) {
+              log.atError().setCause(e).log("a password could not be hashed or checked");
+              reply.onError(EtcdError.INTERNAL.exception());
+            }
+          });
     } catch (RejectedExecutionException e) {
       reply.onError(EtcdError.TOO_MANY_REQUESTS.exception());
     }
@@ -145,27 +118,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
-    gate.whenCurrent(
-        new ReadGate.Read() {
-          @Override
-          public void run() {
-            onHashing(reply, () -> login(request, reply));
-          }
-
-          @Override
-          public void reject(EtcdException rejection) {
-            reply.onError(rejection);
-          }
-        });
+    store.whenCurrent(
+        LinearizableRead.of(() -> onHashing(reply, () -> login(request, reply)), reply::onError));
   }
 
   /** On a hashing thread. An unknown user takes as long as a wrong password. */
   private void login(AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
-    AuthState state = authenticator.state();
-    if (!state.enabled()) {
-      throw EtcdError.AUTH_NOT_ENABLED.exception();
-    }
-    User user = state.user(request.getName());
+    User user = store.authenticator().user(request.getName());
     if (user == null) {
       passwords.matchUnknownUser(request.getPassword());
       throw EtcdError.AUTH_FAILED.exception();
@@ -177,10 +136,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     if (!Passwords.matches(request.getPassword(), hash)) {
       throw EtcdError.AUTH_FAILED.exception();
     }
-    String letters = jwt == null ? SimpleTokens.letters() : "";
-    sequencer.submit(
-        new Command.Auth<>(new AuthCommand.Login(request.getName(), hash, letters)),
-        Caller.INTERNAL,
+    store.submit(
+        store.authenticator().login(request.getName(), hash),
+        Credentials.SERVER,
         new Issued(request, reply));
   }
 
@@ -234,7 +192,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         reply,
         () -> {
           without.setHashedPassword(encoded(passwords.hash(request.getPassword())));
-          submit(new AuthCommand.UserAdd(without.build()), credentials, reply);
+          store.auth(new AuthCommand.UserAdd(without.build()), credentials, reply);
         });
   }
 
@@ -275,7 +233,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                   .clearPassword()
                   .setHashedPassword(encoded(passwords.hash(request.getPassword())))
                   .build();
-          submit(new AuthCommand.ChangePassword(hashed), credentials, reply);
+          store.auth(new AuthCommand.ChangePassword(hashed), credentials, reply);
         });
   }
 

@@ -2,7 +2,7 @@ package dev.rowan.api.rpc;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.PeerUrls;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.Member;
@@ -16,8 +16,9 @@ import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
 import dev.rowan.proto.etcdserverpb.MemberRemoveResponse;
 import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.proto.etcdserverpb.MemberUpdateResponse;
-import dev.rowan.store.cluster.Instances;
-import dev.rowan.store.cluster.PeerUrls;
+import dev.rowan.store.InstanceCluster;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Readers;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.SortedMap;
@@ -29,8 +30,8 @@ import java.util.TreeMap;
  * rejected as etcd rejects impossible changes.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  private final Identity identity;
-  private final Instances instances;
+  private final Store store;
+  private final InstanceCluster instances;
   private final Readers readers;
   private final List<String> peerUrls;
 
@@ -41,11 +42,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    *     that clients find what etcd lists
    */
   public ClusterService(
-      Identity identity, Instances instances, Readers readers, List<String> peerUrls) {
-    this.identity = identity;
+      Store store, InstanceCluster instances, Readers readers, List<String> peerUrls) {
+    this.store = store;
     this.instances = instances;
     this.readers = readers;
-    this.peerUrls = instances.shared() ? List.of() : List.copyOf(peerUrls);
+    this.peerUrls = store.isShared() ? List.of() : List.copyOf(peerUrls);
   }
 
   /**
@@ -54,7 +55,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    */
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
-    if (request.getLinearizable() && instances.shared()) {
+    if (request.getLinearizable() && store.isShared()) {
       readers.run(timed -> list(instances.announce(), timed), reply);
     } else {
       list(instances.living(), reply);
@@ -64,7 +65,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /** The header is without a revision, as etcd's (C-5). */
   private void list(List<InstanceRow> living, StreamObserver<MemberListResponse> reply) {
     MemberListResponse.Builder response =
-        MemberListResponse.newBuilder().setHeader(identity.header(0));
+        MemberListResponse.newBuilder().setHeader(store.identity().header(0));
     members(living).values().forEach(response::addMembers);
     reply.onNext(response.build());
     reply.onCompleted();

@@ -1,13 +1,8 @@
 package dev.rowan.api.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.api.access.Authenticator;
-import dev.rowan.api.access.Credentials;
-import dev.rowan.api.access.ReadPermit;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
@@ -22,15 +17,18 @@ import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.KeyFilter;
+import dev.rowan.store.Authenticator;
+import dev.rowan.store.ReadPermit;
 import dev.rowan.store.Store;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.history.HistoryStore;
-import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.resources.Resources;
+import dev.rowan.store.host.Readers;
+import dev.rowan.store.request.Credentials;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -50,26 +48,21 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
    */
   private static final int PATIENCE = 4;
 
-  private final Identity identity;
+  private final Store store;
   private final Authenticator authenticator;
-  private final KeyIndex index;
-  private final ReadGate gate;
+
   private final Readers readers;
   private final HistoryStore history;
-  private final Resources resources;
+
   private final @Nullable BackupStatus backups;
 
-  public HistoryService(Store store, Authenticator authenticator, @Nullable BackupStatus backups) {
+  public HistoryService(Store store, Duration requestTimeout, @Nullable BackupStatus backups) {
     this.backups = backups;
-    this.identity = store.identity();
-    this.authenticator = authenticator;
-    this.index = store.index();
-    this.gate = store.gate();
+    this.store = store;
+    this.authenticator = store.authenticator();
     this.readers =
-        Readers.of(
-            store, store.threads().history, store.config().requestTimeout().multipliedBy(PATIENCE));
+        store.threads().readsOn(store.threads().history, requestTimeout.multipliedBy(PATIENCE));
     this.history = store.history();
-    this.resources = store.resources();
   }
 
   @Override
@@ -143,7 +136,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
 
   private HistoryResourcesResponse overview(ByteString prefix, Predicate<ByteString> readable) {
     HistoryResourcesResponse.Builder response =
-        resources.list(prefix, readable).setHeader(header());
+        store.resources(prefix, readable).setHeader(header());
     if (backups != null) {
       response.setBackup(backups.state());
     }
@@ -151,7 +144,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   }
 
   private ResponseHeader header() {
-    return identity.header(index.view().revision());
+    return store.identity().header(store.view().revision());
   }
 
   /** What a caller needs permission for: the keys before the filter. */
@@ -192,15 +185,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
 
   /** Runs a read once this instance is current, and answers its rejection. */
   private void whenCurrent(Runnable read, StreamObserver<?> reply) {
-    Runnable answered =
-        () -> {
-          try {
-            read.run();
-          } catch (EtcdException rejection) {
-            reply.onError(rejection);
-          }
-        };
-    gate.whenCurrent(ReadGate.Read.of(answered, reply::onError));
+    store.whenCurrent(LinearizableRead.answering(reply, read));
   }
 
   private ReadPermit permit(Asked asked, Credentials credentials) {

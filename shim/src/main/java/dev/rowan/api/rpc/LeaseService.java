@@ -1,9 +1,5 @@
 package dev.rowan.api.rpc;
 
-import dev.rowan.api.access.Authenticator;
-import dev.rowan.api.access.Credentials;
-import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
@@ -16,92 +12,26 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.store.Store;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
-import dev.rowan.store.commit.Sequencer;
-import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.request.Credentials;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** The Lease service: every call is a command, so leases are read and changed in one order. */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  private final Authenticator authenticator;
-  private final Sequencer sequencer;
-  private final Quota quota;
-  private final long ttlSecondsMin;
+  private final Store store;
 
-  /**
-   * Makes the service.
-   *
-   * @param ttlSecondsMin a shorter time to live is raised to this (L-1)
-   */
-  public LeaseService(Store store, Authenticator authenticator, long ttlSecondsMin) {
-    this.authenticator = authenticator;
-    this.sequencer = store.sequencer();
-    this.quota = store.maintenance().quota();
-    this.ttlSecondsMin = ttlSecondsMin;
-  }
-
-  private <R> void submit(Command<R> command, StreamObserver<R> reply) {
-    try {
-      sequencer.submit(command, authenticator.caller(Credentials.current()), reply);
-    } catch (EtcdException rejection) {
-      reply.onError(rejection);
-    }
+  public LeaseService(Store store) {
+    this.store = store;
   }
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
-    if (!quota.allowsLease()) {
-      quota.reject(reply);
-      return;
-    }
-    LeaseGrantRequest.Builder grant =
-        request.toBuilder().setTTL(Math.max(request.getTTL(), ttlSecondsMin));
-    if (request.getID() != 0) {
-      submit(new Command.LeaseGrant(grant.build()), reply);
-      return;
-    }
-    try {
-      grantAnyId(grant, authenticator.caller(Credentials.current()), reply);
-    } catch (EtcdException rejection) {
-      reply.onError(rejection);
-    }
-  }
-
-  private void grantAnyId(
-      LeaseGrantRequest.Builder grant, Caller caller, StreamObserver<LeaseGrantResponse> reply) {
-    grant.setID(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
-    sequencer.submit(
-        new Command.LeaseGrant(grant.build()),
-        caller,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(LeaseGrantResponse response) {
-            reply.onNext(response);
-          }
-
-          @Override
-          public void onError(Throwable t) {
-            if (t instanceof EtcdException rejection
-                && rejection.error() == EtcdError.LEASE_EXISTS) {
-              grantAnyId(grant, caller, reply);
-            } else {
-              reply.onError(t);
-            }
-          }
-
-          @Override
-          public void onCompleted() {
-            reply.onCompleted();
-          }
-        });
+    store.leaseGrant(request, Credentials.current(), reply);
   }
 
   @Override
   public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> reply) {
-    submit(new Command.LeaseRevoke(request), reply);
+    store.leaseRevoke(request, Credentials.current(), reply);
   }
 
   /** Renews one lease at a time: the next request is read once the last one is answered (L-4). */
@@ -130,8 +60,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       synchronized (this) {
         renewing = true;
       }
-      submit(
-          new Command.LeaseKeepAlive(request),
+      store.leaseKeepAlive(
+          request,
+          Credentials.current(),
           new StreamObserver<>() {
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
@@ -184,11 +115,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> reply) {
-    submit(new Command.LeaseTimeToLive(request), reply);
+    store.leaseTimeToLive(request, Credentials.current(), reply);
   }
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> reply) {
-    submit(new Command.LeaseLeases(request), reply);
+    store.leaseLeases(request, Credentials.current(), reply);
   }
 }

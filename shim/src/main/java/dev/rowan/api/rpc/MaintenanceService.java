@@ -1,18 +1,14 @@
 package dev.rowan.api.rpc;
 
-import dev.rowan.api.access.Authenticator;
-import dev.rowan.api.access.Credentials;
 import dev.rowan.backup.snapshot.Snapshots;
+import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.base.etcd.Version;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmResponse;
 import dev.rowan.proto.etcdserverpb.DefragmentRequest;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
-import dev.rowan.proto.etcdserverpb.DowngradeInfo;
 import dev.rowan.proto.etcdserverpb.DowngradeRequest;
 import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.rowan.proto.etcdserverpb.DowngradeResponse;
@@ -28,62 +24,25 @@ import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.store.Store;
-import dev.rowan.store.alarm.Alarms;
-import dev.rowan.store.alarm.DowngradeVersion;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Credentials;
 import io.grpc.stub.StreamObserver;
 
 /** The Maintenance service. Alarms and downgrades are commands, so they are ordered with writes. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private final Store store;
-  private final Authenticator authenticator;
+
   private final Snapshots snapshots;
 
-  public MaintenanceService(Store store, Authenticator authenticator, Snapshots snapshots) {
+  public MaintenanceService(Store store, Snapshots snapshots) {
     this.store = store;
-    this.authenticator = authenticator;
+
     this.snapshots = snapshots;
   }
 
-  /** M-1. */
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
-    RevisionLog.LogSize size = store.maintenance().size().measured();
-    KeyIndexView view = store.index().view();
-    Leadership.Place place = store.leadership().place();
-    StatusResponse.Builder response =
-        StatusResponse.newBuilder()
-            .setHeader(store.identity().header(view.revision()))
-            .setVersion(Version.ETCD)
-            .setDbSize(size.bytes())
-            .setDbSizeInUse(size.bytesInUse())
-            .setLeader(place.leaderId())
-            .setRaftIndex(place.index())
-            .setRaftAppliedIndex(place.appliedIndex())
-            .setRaftTerm(place.term())
-            .setIsLearner(place.learner())
-            .setStorageVersion(Version.ETCD_STORAGE)
-            .setDbSizeQuota(store.maintenance().quota().bytes())
-            .setDowngradeInfo(downgradeInfo());
-    if (!place.leaderKnown()) {
-      response.addErrors(EtcdError.NO_LEADER.text());
-    }
-    store
-        .state()
-        .alarms()
-        .committed()
-        .all()
-        .forEach(alarm -> response.addErrors(Alarms.text(alarm)));
-    answer(reply, response.build());
-  }
-
-  private DowngradeInfo downgradeInfo() {
-    String target = store.state().downgrade().committedTarget();
-    return target == null
-        ? DowngradeInfo.getDefaultInstance()
-        : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
+    answer(reply, store.status());
   }
 
   /** M-2. An etcd process ends when it gets an unknown action. */
@@ -93,22 +52,22 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       reply.onError(EtcdError.UNKNOWN_ALARM_ACTION.exception());
       return;
     }
-    submit(new Command.Alarm(request), reply);
+    store.submit(new Command.Alarm(request), Credentials.current(), reply);
   }
 
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> reply) {
-    store.maintenance().defragmenter().defragment(reply);
+    store.defragment(reply);
   }
 
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> reply) {
-    store.maintenance().hashes().hash(reply);
+    store.hash(reply);
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> reply) {
-    store.maintenance().hashes().hashKv(request, reply);
+    store.hashKv(request, reply);
   }
 
   /** M-7. The answer has no header. */
@@ -138,15 +97,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
           request.getAction() == DowngradeAction.CANCEL
               ? null
               : DowngradeVersion.target(request.getVersion());
-      submit(new Command.Downgrade(request.getAction(), target), reply);
-    } catch (EtcdException rejection) {
-      reply.onError(rejection);
-    }
-  }
-
-  private <R> void submit(Command<R> command, StreamObserver<R> reply) {
-    try {
-      store.submit(command, authenticator.caller(Credentials.current()), reply);
+      store.submit(
+          new Command.Downgrade(request.getAction(), target), Credentials.current(), reply);
     } catch (EtcdException rejection) {
       reply.onError(rejection);
     }

@@ -8,7 +8,7 @@ import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.proto.rowanpb.LastWrite;
-import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.Store;
 import java.util.List;
 import java.util.Objects;
 
@@ -21,7 +21,7 @@ import java.util.Objects;
  */
 public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleFor) {
 
-  private static final String BUCKET = StoreState.BACKUP_BUCKET;
+  private static final String BUCKET = Store.BACKUP_BUCKET;
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final ByteString POINT = ByteString.copyFromUtf8("restored-point");
   private static final ByteString CLAIM = ByteString.copyFromUtf8("restored-claim");

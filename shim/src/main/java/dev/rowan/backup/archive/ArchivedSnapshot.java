@@ -51,7 +51,7 @@ public final class ArchivedSnapshot implements AutoCloseable {
     Ready.Builder ready =
         known.toBuilder().setVersion(Archive.VERSION).setKey(archive.keys().current());
     TempFile encoded = TempFile.open(folder, 0);
-    try (TempFile plain = TempFile.open(folder, store.maintenance().size().bytesInUse())) {
+    try (TempFile plain = TempFile.open(folder, store.bytesInUse())) {
       Snapshots.write(
           store, plain, head -> ready.setHead(Segments.encode(head)).setTimeMs(clock.millis()));
       ByteSource content = plain.content();

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -48,9 +49,9 @@ public final class Segments {
    * @param encoded from {@link Archive#encode}; it is closed
    */
   public static Written write(
-      RevisionLog log, Head before, RevisionLog.Changes first, OutputStream encoded)
+      RevisionLog log, Head before, CommitLog.Changes first, OutputStream encoded)
       throws IOException, LogException {
-    RevisionLog.Changes page = first;
+    CommitLog.Changes page = first;
     try (encoded) {
       CodedOutputStream out = CodedOutputStream.newInstance(encoded, BUFFER_BYTES);
       out.writeMessage(Segment.BEFORE_FIELD_NUMBER, encode(before));
@@ -65,7 +66,7 @@ public final class Segments {
     }
   }
 
-  private static long write(RevisionLog.Changes page, CodedOutputStream out) throws IOException {
+  private static long write(CommitLog.Changes page, CodedOutputStream out) throws IOException {
     long bytes = 0;
     for (LogRow row : page.rows()) {
       Row encoded = RowCodec.encode(row);

@@ -12,7 +12,7 @@ import dev.rowan.proto.rowanpb.LastWrite;
 import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.model.PruningHold;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -250,8 +250,8 @@ final class Archiver {
   /** Lets pruning continue if the store needs the space. Never blocks. */
   void yieldToQuota() {
     GenerationWriter writer = newest;
-    if (writer != null && store.maintenance().quota().isNear()) {
-      writer.urge();
+    if (writer != null && store.isNearQuota()) {
+      writer.shorten();
     }
   }
 
@@ -340,7 +340,7 @@ final class Archiver {
     claimed = Generation.number(name);
     // The files of an interrupted snapshot go first, so that a crash loop leaves at most one.
     var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
-    Pruner.Hold hold = store.pruner().hold("backup", shared.holdMax());
+    PruningHold hold = store.holdPruning("backup", shared.holdMax());
     long began = clocks.millis();
     Duration pause = retryPause(shared.config());
     try (var taken =

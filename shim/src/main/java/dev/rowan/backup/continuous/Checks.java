@@ -9,7 +9,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.Pulse;
-import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.Store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -69,8 +69,8 @@ final class Checks {
 
   /** The folder of any other archive is missing because its disk isn't mounted. */
   private boolean isNewArchive() throws LogException {
-    StoreState state = shared.store().state();
-    ArchiveNote note = ArchiveNotes.of(state.backupNotes(), state.head().clusterId()).note();
+    Store store = shared.store();
+    ArchiveNote note = ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
     return !shared.config().restoreIfEmpty() && !note.getUrl().equals(archive.toString());
   }
 

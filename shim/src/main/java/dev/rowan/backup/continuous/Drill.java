@@ -12,18 +12,19 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.SnapshotBucket;
 import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.Store;
-import dev.rowan.store.compaction.Pruner;
-import dev.rowan.store.index.KeyEntry;
-import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.maintenance.RowChecksum;
+import dev.rowan.store.model.PruningHold;
+import dev.rowan.store.model.RowChecksum;
+import dev.rowan.store.model.StoreView;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -51,14 +52,14 @@ final class Drill {
   private final Archive archive;
   private final Point point;
   private final Head head;
-  private final KeyIndexView view;
+  private final StoreView view;
   private final Digest live;
   private final MetaRows liveMeta;
 
   /** The meta rows that changed after the head. The live store no longer has their old state. */
   private final List<MetaRow> changed = new ArrayList<>();
 
-  private Drill(Store store, Archive archive, GenerationWriter.Archived end, KeyIndexView view)
+  private Drill(Store store, Archive archive, GenerationWriter.Archived end, StoreView view)
       throws LogException {
     this.store = store;
     this.archive = archive;
@@ -76,9 +77,9 @@ final class Drill {
    */
   static @Nullable Drill prepare(Store store, Archive archive, GenerationWriter.Archived end)
       throws IOException, LogException {
-    Calls.awaitCurrent(store);
-    try (Pruner.Hold hold = store.pruner().hold("drill", HOLD_MAX)) {
-      KeyIndexView view = store.index().view();
+    BlockingStore.awaitCurrent(store);
+    try (PruningHold hold = store.holdPruning("drill", HOLD_MAX)) {
+      StoreView view = store.view();
       if (view.compactRevision() > end.head().revision()) {
         return null;
       }
@@ -86,7 +87,7 @@ final class Drill {
       drill.readChanges();
       store.log().scanUnpruned(drill.live);
       // Other instances prune a shared log without regard to the hold.
-      boolean whole = !store.log().shared() || drill.live.compactRevision == view.compactRevision();
+      boolean whole = !store.isShared() || drill.live.compactRevision == view.compactRevision();
       return whole && hold.isHeld() ? drill : null;
     } catch (LogException.Pruned e) {
       return null;
@@ -98,7 +99,7 @@ final class Drill {
   }
 
   private void readChanges() throws LogException {
-    RevisionLog.Changes page = store.log().changesSince(head, Segments.PAGE_ROWS);
+    CommitLog.Changes page = store.log().changesSince(head, Segments.PAGE_ROWS);
     while (page.more()) {
       page = store.log().changesSince(page.head(), Segments.PAGE_ROWS);
     }
@@ -181,7 +182,7 @@ final class Drill {
   }
 
   /** Sums up the rows that clients of the live store can read, up to the head. */
-  private final class Digest implements RevisionLog.ScanVisitor {
+  private final class Digest implements LogScans.ScanVisitor {
     private final RowChecksum checksum = new RowChecksum();
     private long rows;
     private long compactRevision;
@@ -201,7 +202,7 @@ final class Drill {
         return;
       }
       boolean compacted = row.revision() <= view.compactRevision();
-      boolean readable = !compacted || isVisibleAtCompaction(row);
+      boolean readable = !compacted || view.rowAt(row.key(), view.compactRevision()) == row.id();
       if (readable) {
         checksum.add(row);
         rows++;
@@ -211,11 +212,6 @@ final class Drill {
       } else if (compacted) {
         surplus.add(row.key());
       }
-    }
-
-    private boolean isVisibleAtCompaction(LogRow row) {
-      KeyEntry entry = view.get(row.key().toByteArray());
-      return entry != null && entry.idAt(view.compactRevision()) == row.id();
     }
   }
 }

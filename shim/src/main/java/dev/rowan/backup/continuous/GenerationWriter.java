@@ -7,12 +7,13 @@ import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.Point;
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.model.PruningHold;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -48,7 +49,7 @@ final class GenerationWriter {
   private final long beganMillis;
 
   private volatile Archived archived;
-  private volatile Pruner.Hold hold;
+  private volatile PruningHold hold;
   private volatile boolean ended;
   private volatile boolean doubted;
   private @Nullable Spooled spooled;
@@ -97,7 +98,7 @@ final class GenerationWriter {
   GenerationWriter(
       Shared shared,
       Generation generation,
-      Pruner.Hold hold,
+      PruningHold hold,
       long beganMillis,
       long snapshotBytes) {
     this.storedBytes = snapshotBytes;
@@ -131,7 +132,7 @@ final class GenerationWriter {
     RevisionLog log = shared.store.log();
     Archived before = archived;
     long began = shared.clocks.millis();
-    RevisionLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
+    CommitLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
     if (first.head().equals(before.head)) {
       shared.status.setArchivedAt(began);
       shared.heartbeat.setNewest(before.point.name());
@@ -232,15 +233,15 @@ final class GenerationWriter {
     Instant now = shared.clocks.now();
     return doubted
         || end.point.number() >= SEGMENTS_MAX
-        || end.bytes >= Math.max(BYTES_MIN, shared.store.maintenance().size().bytesInUse())
+        || end.bytes >= Math.max(BYTES_MIN, shared.store.bytesInUse())
         || shared.clocks.since(beganMillis).compareTo(AGE_MAX) >= 0
         || !now.isBefore(generation.began().plus(AGE_MAX))
         || now.plus(Point.SKEW_MAX).isBefore(end.point.time());
   }
 
   /** Lets pruning continue within seconds, with or without a segment. */
-  void urge() {
-    hold.urge();
+  void shorten() {
+    hold.shorten();
   }
 
   boolean isEnded() {

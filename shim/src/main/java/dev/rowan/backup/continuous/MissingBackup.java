@@ -5,8 +5,7 @@ import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Registrar;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,11 +43,11 @@ public final class MissingBackup {
   }
 
   private ArchiveNote note() {
-    StoreState state = store.state();
+
     try {
-      return state.backupNotes().isEmpty()
+      return store.backupNotes().isEmpty()
           ? ArchiveNote.getDefaultInstance()
-          : ArchiveNotes.of(state.backupNotes(), state.head().clusterId()).note();
+          : ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
     } catch (LogException e) {
       log.warn("the store's note of its archive is damaged", e);
       return ArchiveNote.getDefaultInstance();
@@ -60,7 +59,6 @@ public final class MissingBackup {
     if (!note.getUrl().isEmpty()) {
       var _ =
           store
-              .sequencer()
               .submit(new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build())))
               .whenComplete((_, thrown) -> {
                 if (thrown != null) {

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 record Seat(BooleanSupplier leads, boolean shared, long place) {
 
   static Seat of(Store store, Endpoint endpoint) {
-    boolean shared = store.log().shared();
+    boolean shared = store.isShared();
     long place = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? place(file) : 0;
     return new Seat(store.leadership()::leads, shared, place);
   }

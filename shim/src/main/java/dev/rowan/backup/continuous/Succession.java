@@ -17,7 +17,7 @@ import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.LastWrite;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ final class Succession {
     this.log = store.log();
     this.archive = archive;
     this.writer = writer;
-    this.opened = store.state().head();
+    this.opened = store.head();
   }
 
   /**
@@ -65,7 +65,7 @@ final class Succession {
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
-      ArchiveNote known = ArchiveNotes.of(store.state().backupNotes(), opened.clusterId()).note();
+      ArchiveNote known = ArchiveNotes.of(store.backupNotes(), opened.clusterId()).note();
       ArchiveNote.Builder note = known.toBuilder();
       for (ArchiveNote.Writer.Builder each : note.getWritersBuilderList()) {
         if (each.getThroughRevision() == 0) {
@@ -123,7 +123,7 @@ final class Succession {
     LastWrite last = end.lastWrite();
     return last != null
         && find(notes.note(), last) != null
-        && store.state().head().revision() > Math.max(last.getRevision(), opened.revision());
+        && store.head().revision() > Math.max(last.getRevision(), opened.revision());
   }
 
   private static ArchiveNote.@Nullable Writer find(ArchiveNote note, LastWrite last) {
@@ -265,7 +265,7 @@ final class Succession {
 
   private void save(ArchiveNote before, ArchiveNote note) throws IOException {
     if (!note.equals(before)) {
-      Calls.run(store, new Command.PutMeta(ArchiveNotes.row(note)));
+      BlockingStore.run(store, new Command.PutMeta(ArchiveNotes.row(note)));
     }
   }
 }

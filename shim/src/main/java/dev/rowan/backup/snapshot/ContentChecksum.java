@@ -2,9 +2,9 @@ package dev.rowan.backup.snapshot;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.maintenance.RowChecksum;
+import dev.rowan.store.model.RowChecksum;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -12,7 +12,7 @@ import java.util.Map;
  * Counts and checksums of a store's content, to compare two stores. The order counts for rows, but
  * not for meta rows. Only meta rows of a {@link SnapshotBucket} are included. Not thread safe.
  */
-final class ContentChecksum implements RevisionLog.ScanVisitor {
+final class ContentChecksum implements LogScans.ScanVisitor {
   private final RowChecksum rowChecksum = new RowChecksum();
   private final Map<SnapshotBucket, Long> meta = new EnumMap<>(SnapshotBucket.class);
   private long rows;

@@ -3,8 +3,7 @@ package dev.rowan.backup.snapshot;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
-import dev.rowan.store.index.KeyIndexView;
-import java.util.stream.LongStream;
+import dev.rowan.store.model.StoreView;
 
 /** Checks that a scan has the row of each key that is live in the index. Not thread safe. */
 final class ExpectedRows {
@@ -22,21 +21,14 @@ final class ExpectedRows {
    * @param view published before the scan began
    * @param head of the scan
    */
-  static ExpectedRows of(KeyIndexView view, Head head) {
+  static ExpectedRows of(StoreView view, Head head) {
     if (head.compactRevision() > view.revision()) {
       // Another instance may have pruned the view's rows.
       return NONE;
     }
-    LongStream.Builder ids = LongStream.builder();
-    view.forEachLive(
-        new byte[0],
-        null,
-        (entry, id) -> {
-          ids.add(id);
-          return true;
-        });
+
     long last = RowId.last(head.revision());
-    return new ExpectedRows(ids.build().filter(id -> id <= last).sorted().toArray());
+    return new ExpectedRows(view.liveRows().filter(id -> id <= last).sorted().toArray());
   }
 
   /** Takes the ids of the scan, which ascend. */

@@ -3,14 +3,15 @@ package dev.rowan.backup.snapshot;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.StoppedStore;
 import dev.rowan.store.history.HistoryImage;
-import dev.rowan.store.history.HistoryRejection;
 import dev.rowan.store.history.HistoryStore;
-import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.HistoryRejection;
+import dev.rowan.store.model.StoreView;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,15 +55,13 @@ public final class Export {
         at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from)) {
       RevisionLog log = store.log();
       HistoryImage image = at == null ? null : HistoryImage.of(log, at);
-      KeyIndexView view = image == null ? HistoryStore.index(log).view() : image.view();
+      StoreView view = image == null ? HistoryStore.view(log) : image.view();
       Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
       var content =
           new Content(
               log.head().clusterId(), log.size().bytesInUse(), image == null ? view : null, scan);
       long bytes = write(content, file, row -> progress.at(row.revision(), view.revision()));
-      long[] keys = {0};
-      view.forEachAt(new byte[0], null, view.revision(), (_, _) -> ++keys[0] > 0);
-      return new Report(bytes, view.revision(), keys[0]);
+      return new Report(bytes, view.revision(), view.liveRows().count());
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
@@ -70,9 +69,9 @@ public final class Export {
     }
   }
 
-  /** Passes a store to a visitor, as {@link RevisionLog#scan} does. */
+  /** Passes a store to a visitor, as {@link LogScans#scan} does. */
   public interface Scan {
-    void run(RevisionLog.ScanVisitor visitor) throws IOException, LogException;
+    void run(LogScans.ScanVisitor visitor) throws IOException, LogException;
   }
 
   /**
@@ -82,7 +81,7 @@ public final class Export {
    * @param view finds the rows that a compaction made unreadable, and missing ones; null to keep
    *     all rows
    */
-  public record Content(long clusterId, long bytes, @Nullable KeyIndexView view, Scan scan) {}
+  public record Content(long clusterId, long bytes, @Nullable StoreView view, Scan scan) {}
 
   /** Returns the folder of a file, which must not exist yet. */
   public static Path folderOfNew(Path file) throws CommandException {

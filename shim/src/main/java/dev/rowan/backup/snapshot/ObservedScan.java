@@ -2,13 +2,13 @@ package dev.rowan.backup.snapshot;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import java.util.function.Consumer;
 
 /** Passes a scan to a visitor, and shows its head and its rows to observers. */
-record ObservedScan(RevisionLog.ScanVisitor visitor, Consumer<Head> heads, Consumer<LogRow> rows)
-    implements RevisionLog.ScanVisitor {
+record ObservedScan(LogScans.ScanVisitor visitor, Consumer<Head> heads, Consumer<LogRow> rows)
+    implements LogScans.ScanVisitor {
   @Override
   public boolean head(Head head) {
     heads.accept(head);

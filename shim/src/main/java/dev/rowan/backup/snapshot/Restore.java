@@ -6,7 +6,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
-import dev.rowan.store.cluster.Origin;
+import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

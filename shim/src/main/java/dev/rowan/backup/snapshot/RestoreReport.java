@@ -1,7 +1,7 @@
 package dev.rowan.backup.snapshot;
 
 import dev.rowan.dialects.Head;
-import dev.rowan.store.maintenance.KvHash;
+import dev.rowan.store.model.KvHash;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -4,13 +4,13 @@ import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
-import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.maintenance.KvHash;
-import dev.rowan.store.maintenance.KvHasher;
+import dev.rowan.store.ImportHash;
+import dev.rowan.store.model.KvHash;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +25,8 @@ public final class RestoreTarget implements AutoCloseable {
   private final Batching batching;
   private final ContentChecksum given = new ContentChecksum();
 
-  /** The keys that were written, from which their hash follows; null if none is wanted. */
-  private final @Nullable KeyIndex index;
+  /** Null if no hash is wanted. */
+  private final @Nullable ImportHash hashing;
 
   /**
    * Fills a store.
@@ -39,11 +39,11 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   private RestoreTarget(
-      String name, Filling filling, @Nullable RevisionLog log, @Nullable KeyIndex index) {
+      String name, Filling filling, @Nullable RevisionLog log, @Nullable ImportHash hashing) {
     this.name = name;
     this.log = log;
     this.filling = filling;
-    this.index = index;
+    this.hashing = hashing;
     batching = new Batching(filling);
   }
 
@@ -78,14 +78,14 @@ public final class RestoreTarget implements AutoCloseable {
 
   /** Opens a store as {@link #open} does; the report will have the hash of its keys. */
   static RestoreTarget openHashed(Endpoint endpoint) throws LogException {
-    return open(endpoint, new KeyIndex());
+    return open(endpoint, new ImportHash());
   }
 
-  private static RestoreTarget open(Endpoint endpoint, @Nullable KeyIndex index)
+  private static RestoreTarget open(Endpoint endpoint, @Nullable ImportHash hashing)
       throws LogException {
     RevisionLog log = endpoint.open(false);
     try {
-      return new RestoreTarget(endpoint.toString(), log.fill(), log, index);
+      return new RestoreTarget(endpoint.toString(), log.fill(), log, hashing);
     } catch (LogException e) {
       log.close();
       throw e;
@@ -109,9 +109,8 @@ public final class RestoreTarget implements AutoCloseable {
   /** Adds a row. Ids must ascend. */
   public void add(LogRow row) throws LogException {
     given.row(row);
-    if (index != null) {
-      index.load(
-          row.key().toByteArray(), row.id(), row.createRevision(), row.version(), row.leaseId());
+    if (hashing != null) {
+      hashing.add(row);
     }
     batching.add(row);
   }
@@ -145,19 +144,18 @@ public final class RestoreTarget implements AutoCloseable {
   /** Compares, and returns the hash of the keys if it is wanted: both by one scan. */
   private @Nullable KvHash compare(RevisionLog written, Head head) throws CommandException {
     ContentChecksum found = new ContentChecksum();
-    if (index == null) {
+    if (hashing == null) {
       scan(written, found);
       check(found.same(given), found);
       return null;
     }
-    index.publish(head.revision(), head.compactRevision(), head.position());
-    KvHasher.Scan hashing = KvHasher.scan(index.view(), head.revision());
+    hashing.finish(head);
     scan(written, new Both(found, hashing));
     check(found.same(given) && hashing.hash().isPresent(), found);
     return hashing.hash().orElseThrow();
   }
 
-  private void scan(RevisionLog written, RevisionLog.ScanVisitor visitor) throws CommandException {
+  private void scan(RevisionLog written, LogScans.ScanVisitor visitor) throws CommandException {
     try {
       written.scan(Long.MAX_VALUE, visitor);
     } catch (LogException e) {
@@ -185,8 +183,8 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /** Hands one scan to two visitors. */
-  private record Both(RevisionLog.ScanVisitor first, RevisionLog.ScanVisitor second)
-      implements RevisionLog.ScanVisitor {
+  private record Both(LogScans.ScanVisitor first, LogScans.ScanVisitor second)
+      implements LogScans.ScanVisitor {
     @Override
     public boolean head(Head head) {
       return first.head(head) && second.head(head);

@@ -7,8 +7,8 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.authpb.Role;
 import dev.rowan.proto.authpb.User;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
-import dev.rowan.store.alarm.AlarmRows;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.LeaseRows;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -8,11 +8,10 @@ import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.index.KeyEntry;
-import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.StoreView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -26,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * omits rows that the compaction made unreadable, as far as the index view knows them. They would
  * only matter for a store without live keys: its HashKV includes all rows.
  */
-final class SnapshotFile implements RevisionLog.ScanVisitor {
-  private final @Nullable KeyIndexView view;
+final class SnapshotFile implements LogScans.ScanVisitor {
+  private final @Nullable StoreView view;
   private final Identity identity;
   private final TempFile temp;
   private final BoltWriter file;
@@ -46,7 +45,7 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
    *
    * @param view published before the scan begins; null to keep all rows
    */
-  SnapshotFile(TempFile temp, @Nullable KeyIndexView view, Identity identity) throws IOException {
+  SnapshotFile(TempFile temp, @Nullable StoreView view, Identity identity) throws IOException {
     this.view = view;
     this.identity = identity;
     this.temp = temp;
@@ -140,11 +139,10 @@ final class SnapshotFile implements RevisionLog.ScanVisitor {
     if (view == null || row.revision() > prunedTo) {
       return false;
     }
-    KeyEntry entry = view.get(row.key().toByteArray());
-    if (entry == null) {
+    long visible = view.rowAt(row.key(), prunedTo);
+    if (visible < 0) {
       return true;
     }
-    long visible = entry.idAt(prunedTo);
     // A deletion at the compact revision itself stays, for watches that start there.
     return row.deleted() ? visible != 0 || row.revision() < prunedTo : visible != row.id();
   }

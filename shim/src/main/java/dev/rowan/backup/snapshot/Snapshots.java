@@ -8,7 +8,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.store.Store;
-import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.model.PruningHold;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public final class Snapshots {
   }
 
   private void serve(SnapshotCall call) {
-    try (TempFile temp = TempFile.open(folder, store.maintenance().size().bytesInUse())) {
+    try (TempFile temp = TempFile.open(folder, store.bytesInUse())) {
       write(store, temp, _ -> {});
       stream(call, temp.channel());
     } catch (InterruptedException e) {
@@ -99,8 +99,8 @@ public final class Snapshots {
    */
   public static void write(Store store, TempFile temp, Consumer<Head> began)
       throws LogException, IOException {
-    try (Pruner.Hold hold = store.pruner().hold("snapshot", HOLD_MAX)) {
-      SnapshotFile snapshot = new SnapshotFile(temp, store.index().view(), store.identity());
+    try (PruningHold hold = store.holdPruning("snapshot", HOLD_MAX)) {
+      SnapshotFile snapshot = new SnapshotFile(temp, store.view(), store.identity());
       store.log().scanUnpruned(new ObservedScan(snapshot, began, _ -> {}));
       if (!hold.isHeld()) {
         throw new LogException.Unavailable(

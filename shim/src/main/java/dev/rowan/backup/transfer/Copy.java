@@ -9,13 +9,14 @@ import dev.rowan.backup.snapshot.SnapshotBucket;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.quorum.StoppedStore;
 import dev.rowan.store.history.HistoryImage;
-import dev.rowan.store.history.HistoryRejection;
+import dev.rowan.store.model.HistoryRejection;
 import io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +74,7 @@ public final class Copy {
     }
   }
 
-  private static final class Reading implements RevisionLog.ScanVisitor {
+  private static final class Reading implements LogScans.ScanVisitor {
     private final RestoreTarget target;
     private final Progress progress;
     private @Nullable Head head;

@@ -12,7 +12,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.SeededMember;
-import dev.rowan.store.cluster.Origin;
+import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,26 +55,38 @@ public final class EtcdRestore {
     return etcd == null ? null : RestoredEtcd.at(etcd);
   }
 
-  /**
-   * Imports a {@link #pending} directory, if there is one.
-   *
-   * @param quorum null for a single server
-   */
-  public static void complete(Endpoint endpoint, @Nullable QuorumConfig quorum)
-      throws StartException {
+  /** Imports a {@link #pending} directory, if there is one. */
+  public static void complete(Endpoint endpoint) throws StartException {
+    importPending(
+        endpoint,
+        restored ->
+            Restore.restore(
+                new RestoreSource(restored.folder(), false, 0), endpoint, Progress.IGNORED));
+  }
+
+  /** The same for a member of a quorum. */
+  public static void complete(Endpoint.Sqlite endpoint, QuorumConfig quorum) throws StartException {
+    importPending(
+        endpoint,
+        restored ->
+            Restore.restore(
+                restored,
+                new SeededMember(
+                    endpoint.file(), quorum.folder(), restored.memberId(), members(restored))));
+  }
+
+  private interface Import {
+    RestoreReport of(RestoredEtcd restored) throws CommandException;
+  }
+
+  private static void importPending(Endpoint endpoint, Import imported) throws StartException {
     RestoredEtcd restored = pending(endpoint);
     if (restored == null || !(endpoint instanceof Endpoint.Sqlite(Path file))) {
       return;
     }
     LOG.atInfo().addKeyValue("etcd", restored.folder()).log("importing a restored etcd's data");
     try {
-      RestoreReport report =
-          quorum == null
-              ? Restore.restore(
-                  new RestoreSource(restored.folder(), false, 0), endpoint, Progress.IGNORED)
-              : Restore.restore(
-                  restored,
-                  new SeededMember(file, quorum.folder(), restored.memberId(), members(restored)));
+      RestoreReport report = imported.of(restored);
       mark(restored, file);
       LOG.atInfo()
           .addKeyValue("revision", report.head().revision())

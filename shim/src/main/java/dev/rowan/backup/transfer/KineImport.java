@@ -9,12 +9,14 @@ import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.cluster.Origin;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Imports kine's current keys from its database, with the revisions at which they were created and
@@ -24,7 +26,45 @@ import java.util.TreeSet;
  * that its keys live for that time from the import on, and clients can use the id as before.
  */
 public final class KineImport {
+  private static final Logger LOG = LoggerFactory.getLogger(KineImport.class);
+
+  /** kube-apiserver's controllers write every two seconds. */
+  private static final Duration QUIET = Duration.ofSeconds(3);
+
   private KineImport() {}
+
+  /** The outcome of {@link #takeOver}. */
+  public sealed interface Takeover {
+    record Imported() implements Takeover {}
+
+    /** A database failed, or the store wasn't empty. */
+    record DatabaseFailed(String message, LogException cause) implements Takeover {}
+
+    /** A kine still writes, or the store could not be shown to hold what was written. */
+    record Rejected(String message) implements Takeover {}
+  }
+
+  /**
+   * Moves the data of a kine that this process replaces into a new store. Its table stays as it is.
+   * Several instances may do so at once: the first one fills the store.
+   */
+  public static Takeover takeOver(Endpoint kine, Endpoint to) {
+    LOG.atInfo().addKeyValue("kine", kine).log("importing the data of kine");
+    String doing = "importing the data of kine: ";
+    try {
+      RestoreReport report = readIdle(kine, to, QUIET);
+      LOG.atInfo()
+          .addKeyValue("kine", kine)
+          .addKeyValue("revision", report.head().revision())
+          .addKeyValue("keys", report.rows())
+          .log("imported the data of kine; its table is no longer used, and stays as it is");
+      return new Takeover.Imported();
+    } catch (LogException e) {
+      return new Takeover.DatabaseFailed(doing + Restore.explain(e, to.toString()), e);
+    } catch (CommandException e) {
+      return new Takeover.Rejected(doing + e.getMessage());
+    }
+  }
 
   /**
    * Imports kine's keys.
@@ -35,7 +75,11 @@ public final class KineImport {
    */
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
-    return read(from, to, progress, (revision, openedNanos) -> {});
+    try {
+      return read(from, to, progress, (revision, openedNanos) -> {});
+    } catch (LogException e) {
+      throw new CommandException(Restore.explain(e, to.toString()), e);
+    }
   }
 
   /**
@@ -44,7 +88,7 @@ public final class KineImport {
    * @param quiet for how long nothing may be written
    */
   static RestoreReport readIdle(Endpoint from, Endpoint to, Duration quiet)
-      throws CommandException {
+      throws LogException, CommandException {
     return read(
         from,
         to,
@@ -78,21 +122,18 @@ public final class KineImport {
   }
 
   private static RestoreReport read(
-      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck) throws CommandException {
-    try {
-      if (revisionOf(from) < 1) {
-        throw new CommandException("kine's table in " + from + " is empty");
-      }
-      // Two connections must do, and creating the target's tables needs both.
-      try (RestoreTarget target = RestoreTarget.open(to)) {
-        long opened = System.nanoTime();
-        long revision = copy(from, target, progress);
-        target.add(origin(from, revision).row());
-        lastCheck.check(revision, opened);
-        return target.finish(revision, revision);
-      }
-    } catch (LogException e) {
-      throw new CommandException(Restore.explain(e, to.toString()), e);
+      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck)
+      throws LogException, CommandException {
+    if (revisionOf(from) < 1) {
+      throw new CommandException("kine's table in " + from + " is empty");
+    }
+    // Two connections must do, and creating the target's tables needs both.
+    try (RestoreTarget target = RestoreTarget.open(to)) {
+      long opened = System.nanoTime();
+      long revision = copy(from, target, progress);
+      target.add(origin(from, revision).row());
+      lastCheck.check(revision, opened);
+      return target.finish(revision, revision);
     }
   }
 

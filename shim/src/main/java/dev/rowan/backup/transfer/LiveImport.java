@@ -10,7 +10,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
-import dev.rowan.store.maintenance.KvHash;
+import dev.rowan.store.model.KvHash;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;

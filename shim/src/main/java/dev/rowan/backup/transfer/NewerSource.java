@@ -2,14 +2,15 @@ package dev.rowan.backup.transfer;
 
 import dev.rowan.backup.snapshot.EtcdFolder;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.quorum.QuorumConfig;
-import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.cluster.Origin;
+import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,15 +28,15 @@ public final class NewerSource {
    * Rejects a store whose source was written to after the import. Ignores a source that can't be
    * read: it may be deleted, or in use.
    *
-   * @param store where the state was read
+   * @param store where the origin and the head were read
    * @param kine where a kine with the same endpoint has its data
-   * @param quorum null if this process isn't a member of a quorum
+   * @param folders hold parts of the store besides its database
    * @throws StartException naming the ways out
    */
   public static void check(
-      StoreState state, Endpoint store, Endpoint kine, @Nullable QuorumConfig quorum)
+      @Nullable Origin origin, Head head, Endpoint store, Endpoint kine, List<Path> folders)
       throws StartException {
-    Origin origin = state.origin();
+
     if (origin == null) {
       return;
     }
@@ -45,23 +46,23 @@ public final class NewerSource {
       return;
     }
     String lost =
-        state.head().revision() > origin.imported()
+        head.revision() > origin.imported()
             ? "Both were written to since, and their changes cannot be merged"
             : "The store lacks what was written there since";
     throw new StartException(
         "this store was imported from %s at revision %d, and that is at revision %d now. %s."
                 .formatted(source, origin.revision(), newest, lost)
             + " To use the data of the %s, delete %s, and import again."
-                .formatted(origin.program(), files(store, quorum))
+                .formatted(origin.program(), files(store, folders))
             + " To use this store, add --ignore-newer-source, or set"
             + " ETCD_IGNORE_NEWER_SOURCE=true");
   }
 
   /** Rejects a store that etcd's own restore was meant to replace. */
-  public static void checkNotRestored(
-      StoreState state, Endpoint store, @Nullable QuorumConfig quorum) throws StartException {
+  public static void checkNotRestored(@Nullable Origin origin, Endpoint store, List<Path> folders)
+      throws StartException {
     if (store instanceof Endpoint.Sqlite sqlite) {
-      EtcdRestore.checkImported(sqlite, state.origin(), files(store, quorum));
+      EtcdRestore.checkImported(sqlite, origin, files(store, folders));
     }
   }
 
@@ -96,12 +97,15 @@ public final class NewerSource {
   }
 
   /** The files or tables of a store. Those of etcd or kine may be next to them. */
-  private static String files(Endpoint store, @Nullable QuorumConfig quorum) {
+  private static String files(Endpoint store, List<Path> folders) {
     if (!(store instanceof Endpoint.Sqlite(Path file))) {
       return "Rowan's tables (head, instance, log, meta, store, rowan_schema_history, and if it kept a"
           + " history: history, history_state, history_value, moment)";
     }
-    String log = quorum == null ? "" : " and " + quorum.folder().toAbsolutePath();
+    String log =
+        folders.stream()
+            .map(folder -> " and " + folder.toAbsolutePath())
+            .collect(Collectors.joining());
     return "%s with its -wal and -shm%s".formatted(file.toAbsolutePath(), log);
   }
 }

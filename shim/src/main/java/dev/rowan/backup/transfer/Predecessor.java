@@ -1,8 +1,6 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.EtcdFolder;
-import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -12,7 +10,6 @@ import dev.rowan.quorum.members.MemberIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,9 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Predecessor {
   private static final Logger LOG = LoggerFactory.getLogger(Predecessor.class);
-
-  /** kube-apiserver's controllers write every two seconds. */
-  private static final Duration QUIET = Duration.ofSeconds(3);
 
   private static final String DEFAULT_TOKEN = "etcd-cluster";
 
@@ -71,6 +65,16 @@ public final class Predecessor {
     }
   }
 
+  /** Rejects a file that seems damaged because it is kine's. */
+  public static void checkNotKines(Endpoint file, LogException.Corrupt damage)
+      throws StartException {
+    try {
+      checkKine(file, file);
+    } catch (LogException notKines) {
+      damage.addSuppressed(notKines);
+    }
+  }
+
   /** The same as {@link #check(Endpoint)} for a member of a quorum. */
   public static void check(QuorumConfig quorum, Endpoint.Sqlite endpoint)
       throws StartException, LogException {
@@ -85,19 +89,11 @@ public final class Predecessor {
 
   /**
    * Says more about a member that can't join others and has an etcd's data: the others may be etcds
-   * too, or the member is the only one. And about one whose file isn't damaged, but kine's.
+   * too, or the member is the only one.
    */
   public static StartException explain(
       StartException failure, QuorumConfig quorum, Endpoint.Sqlite endpoint) {
-    if (failure.getCause() instanceof LogException.Corrupt) {
-      try {
-        checkKine(endpoint, endpoint);
-      } catch (StartException kines) {
-        return kines;
-      } catch (LogException notKines) {
-        failure.addSuppressed(notKines);
-      }
-    }
+
     Path etcd = etcd(folder(endpoint.file()));
     if (etcd == null
         || quorum.start() != QuorumConfig.Start.JOIN
@@ -271,28 +267,6 @@ public final class Predecessor {
         return false;
       }
       throw e;
-    }
-  }
-
-  /**
-   * Moves the data of a kine that this process replaces into a new store. Its table stays as it is.
-   * Several instances may do so at once: the store is filled by the first.
-   *
-   * @param kine where kine keeps its data
-   * @return why this instance has not filled the store; null if it has
-   */
-  public static @Nullable StartException takeOver(Endpoint kine, Endpoint endpoint) {
-    LOG.atInfo().addKeyValue("kine", kine).log("importing the data of kine");
-    try {
-      RestoreReport report = KineImport.readIdle(kine, endpoint, QUIET);
-      LOG.atInfo()
-          .addKeyValue("kine", kine)
-          .addKeyValue("revision", report.head().revision())
-          .addKeyValue("keys", report.rows())
-          .log("imported the data of kine; its table is no longer used, and stays as it is");
-      return null;
-    } catch (CommandException e) {
-      return new StartException("importing the data of kine: " + e.getMessage(), e);
     }
   }
 }

@@ -16,7 +16,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -13,7 +13,7 @@ import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
-import dev.rowan.store.history.HistoryRejection;
+import dev.rowan.store.model.HistoryRejection;
 import io.grpc.Status;
 import java.util.function.Consumer;
 

@@ -10,9 +10,9 @@ import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
-import dev.rowan.store.history.HistoryRejection;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.history.ManifestFile;
+import dev.rowan.store.model.HistoryRejection;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Consumer;
 

@@ -3,7 +3,11 @@ package dev.rowan.net.tls;
 import dev.rowan.pem.Der;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the common name of a certificate's subject as Go does, and so etcd: the last one that is a
@@ -47,5 +51,16 @@ public final class SubjectNames {
       case 0x1e -> StandardCharsets.UTF_16BE.decode(bytes).toString();
       default -> other;
     };
+  }
+
+  /** The common name of a session's certificate, empty if the certificate has none. */
+  public static @Nullable String commonName(SSLSession session) {
+    try {
+      return session.getPeerCertificates()[0] instanceof X509Certificate leaf
+          ? commonName(leaf.getSubjectX500Principal())
+          : null;
+    } catch (SSLPeerUnverifiedException e) {
+      return null;
+    }
   }
 }

@@ -7,9 +7,9 @@ import dev.rowan.proto.rowanpb.Downgrade;
 import dev.rowan.proto.rowanpb.Login;
 import dev.rowan.proto.rowanpb.RenewToken;
 import dev.rowan.proto.rowanpb.User;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.AuthCommand;
-import dev.rowan.store.auth.Caller;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
 import java.util.Map;
 import java.util.stream.Collectors;
 

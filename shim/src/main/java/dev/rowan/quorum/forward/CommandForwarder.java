@@ -11,11 +11,11 @@ import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.quorum.forward.ForwardedCommands.ArrivedCall;
 import dev.rowan.quorum.forward.ForwardedCommands.SentCall;
 import dev.rowan.raft.RaftException;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.commit.Forwarding;
-import dev.rowan.store.commit.QueuedCommand;
-import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.CommandQueue;
+import dev.rowan.store.request.Forwarding;
+import dev.rowan.store.request.QueuedCommand;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ final class CommandForwarder implements Forwarding {
   /** A call's timeout exceeds that of its commands by this much. The timer expires the commands. */
   private static final Duration TIMER = Duration.ofSeconds(1);
 
-  private final Sequencer sequencer;
+  private final CommandQueue sequencer;
   private final Identity identity;
   private final Carrier carrier;
   private final long requestTimeoutNanos;
@@ -61,7 +61,7 @@ final class CommandForwarder implements Forwarding {
 
   CommandForwarder(
       long memberId,
-      Sequencer sequencer,
+      CommandQueue sequencer,
       Identity identity,
       Carrier carrier,
       Duration requestTimeout) {

@@ -6,9 +6,9 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Answer;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
-import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.CommandQueue;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class CommandReceiver {
   private static final Logger log = LoggerFactory.getLogger(CommandReceiver.class);
 
-  private final Sequencer sequencer;
+  private final CommandQueue sequencer;
   private final Duration timeout;
 
   /** Calls that aren't answered yet. */
@@ -34,7 +34,7 @@ final class CommandReceiver {
   /**
    * @param timeout longest time of a request. The sender may set a shorter one
    */
-  CommandReceiver(Sequencer sequencer, Duration timeout) {
+  CommandReceiver(CommandQueue sequencer, Duration timeout) {
     this.sequencer = sequencer;
     this.timeout = timeout;
   }

@@ -5,7 +5,7 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.PeerCalls;
-import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.request.CommandQueue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -44,7 +44,7 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
    * @param requestTimeout the sequencer's
    */
   public synchronized void serve(
-      Sequencer sequencer, Identity identity, Carrier carrier, Duration requestTimeout) {
+      CommandQueue sequencer, Identity identity, Carrier carrier, Duration requestTimeout) {
     CommandForwarder forwarder =
         new CommandForwarder(memberId, sequencer, identity, carrier, requestTimeout);
     serving = new Serving(forwarder, new CommandReceiver(sequencer, requestTimeout));

@@ -1,7 +1,7 @@
 package dev.rowan.quorum.forward;
 
 import dev.rowan.proto.rowanpb.Reply;
-import dev.rowan.store.commit.QueuedCommand;
+import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

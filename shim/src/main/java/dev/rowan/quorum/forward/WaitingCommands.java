@@ -1,6 +1,6 @@
 package dev.rowan.quorum.forward;
 
-import dev.rowan.store.commit.QueuedCommand;
+import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

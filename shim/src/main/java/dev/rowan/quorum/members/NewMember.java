@@ -1,7 +1,7 @@
 package dev.rowan.quorum.members;
 
+import dev.rowan.base.etcd.PeerUrls;
 import dev.rowan.proto.rowanpb.Member;
-import dev.rowan.store.cluster.PeerUrls;
 import java.time.Instant;
 import java.util.List;
 

@@ -3,6 +3,7 @@ package dev.rowan.quorum.members;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.PeerUrls;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
@@ -18,8 +19,7 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
-import dev.rowan.store.cluster.PeerUrls;
-import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.Collection;
@@ -35,7 +35,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
   private final Identity identity;
   private final Membership membership;
   private final MemberRequests requests;
-  private final Consumer<ReadGate.Read> gate;
+  private final Consumer<LinearizableRead> gate;
   private final int learnersMax;
 
   /**
@@ -45,7 +45,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
       Identity identity,
       Membership membership,
       MemberRequests requests,
-      Consumer<ReadGate.Read> gate,
+      Consumer<LinearizableRead> gate,
       int learnersMax) {
     this.identity = identity;
     this.membership = membership;
@@ -62,7 +62,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
       return;
     }
     gate.accept(
-        new ReadGate.Read() {
+        new LinearizableRead() {
           @Override
           public void run() {
             list(reply);

@@ -6,7 +6,7 @@ import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStatus;
-import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.model.Leadership;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;

@@ -6,8 +6,8 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.store.cluster.Leadership;
-import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.request.LinearizableRead;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -156,9 +156,9 @@ public final class QuorumMembers {
   /**
    * The Cluster service.
    *
-   * @param gate runs a linearizable read, as {@link ReadGate#whenCurrent}
+   * @param gate runs a linearizable read
    */
-  public BindableService clusterService(Identity identity, Consumer<ReadGate.Read> gate) {
+  public BindableService clusterService(Identity identity, Consumer<LinearizableRead> gate) {
     return new QuorumClusterService(identity, membership, requests, gate, options.learnersMax());
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.quorum.members;
 
+import dev.rowan.base.etcd.PeerUrls;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
@@ -7,7 +8,6 @@ import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.store.cluster.PeerUrls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

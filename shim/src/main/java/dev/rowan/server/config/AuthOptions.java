@@ -1,7 +1,7 @@
 package dev.rowan.server.config;
 
-import dev.rowan.store.auth.JwtKey;
-import dev.rowan.store.auth.JwtOptions;
+import dev.rowan.api.access.JwtKey;
+import dev.rowan.api.access.JwtOptions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -10,10 +10,11 @@ import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig.Addresses;
 import dev.rowan.server.config.ServerConfig.Http;
 import dev.rowan.server.config.ServerConfig.Timing;
+import dev.rowan.store.RequestChecks;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.compaction.Retention;
-import dev.rowan.store.history.HistoryConfig;
-import dev.rowan.store.history.HistoryExclusions;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryExclusions;
+import dev.rowan.store.model.Retention;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -74,17 +75,18 @@ public final class Options {
     Limits limits = limits();
     Timing timing = timing();
     QuorumConfig quorum = QuorumOptions.read(flags, endpoint, addresses, limits, timing);
+    ServerConfig.Auth auth = AuthOptions.read(flags);
     return new ServerConfig(
         flags.switches(),
         flags.get(Flag.NAME).text(),
         endpoint,
-        store(timing),
+        store(timing, limits, auth),
         addresses,
         TlsOptions.read(flags, addresses, certificates(endpoint)),
         limits,
         keepalive(),
         timing,
-        AuthOptions.read(flags),
+        auth,
         LogOptions.log(flags, terminal),
         TracingOptions.read(flags),
         http(),
@@ -98,12 +100,16 @@ public final class Options {
         new ServerConfig.Kine(kine(endpoint), false));
   }
 
-  private StoreConfig store(Timing timing) throws UsageException {
+  private StoreConfig store(Timing timing, Limits limits, ServerConfig.Auth auth)
+      throws UsageException {
     return new StoreConfig(
         timing.requestTimeout(),
         timing.electionTimeout(),
         flags.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL).duration(),
         AuthOptions.simpleTokenTtl(flags),
+        auth.jwt(),
+        new RequestChecks(
+            limits.txnOpsMax(), limits.requestBytesMax(), timing.leaseTtlMin().toSeconds()),
         flags.get(Flag.QUOTA_BACKEND_BYTES).number(),
         new StoreConfig.Compaction(
             retention(),

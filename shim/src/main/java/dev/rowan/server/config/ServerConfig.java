@@ -1,5 +1,6 @@
 package dev.rowan.server.config;
 
+import dev.rowan.api.access.JwtKey;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Keepalive;
@@ -7,7 +8,6 @@ import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.auth.JwtKey;
 import dev.rowan.telemetry.logging.LogConfig;
 import dev.rowan.telemetry.tracing.TracingConfig;
 import java.net.URI;

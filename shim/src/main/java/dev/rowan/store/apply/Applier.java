@@ -1,6 +1,7 @@
 package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
@@ -28,17 +29,16 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
-import dev.rowan.store.alarm.AlarmRows;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.alarm.DowngradeJob;
-import dev.rowan.store.alarm.DowngradeVersion;
 import dev.rowan.store.auth.AuthAdmin;
-import dev.rowan.store.auth.AuthCommand;
-import dev.rowan.store.auth.Caller;
 import dev.rowan.store.index.KeyEntry;
-import dev.rowan.store.lease.LeaseRows;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
+import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ public final class Applier {
 
   private final PendingBatch pending;
   private final Lessor leases;
-  final TxnApplier txns;
+  private final TxnApplier txns;
   private final MetaState meta;
   private final CommandAccess access;
   private final AuthAdmin auth;
@@ -88,10 +88,29 @@ public final class Applier {
    * @param caller on whose behalf. Permissions are checked before everything else except alarms
    *     (C-11)
    */
+  @SuppressWarnings("unchecked") // each case has the response of its command
   public <R> R apply(Command<R> command, Caller caller) throws LogException {
     checkAlarms(command);
     access.check(command, caller);
-    return command.applyTo(this, caller);
+    Object response =
+        switch (command) {
+          case Command.Txn(var request) -> txn(request);
+          case Command.Put(var request) -> txns.put(request);
+          case Command.DeleteRange(var request) -> txns.deleteRange(request);
+          case Command.Compact(var request) -> compact(request);
+          case Command.LeaseGrant(var request) -> grant(request);
+          case Command.LeaseRevoke(var request) -> revoke(request);
+          case Command.LeaseKeepAlive(var request) -> keepAlive(request);
+          case Command.LeaseTimeToLive(var request) -> timeToLive(request);
+          case Command.LeaseLeases _ -> leases();
+          case Command.ExpireLeases expiry -> expire(expiry);
+          case Command.Alarm(var request) -> alarm(request);
+          case Command.Downgrade change -> downgrade(change.action(), change.target());
+          case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
+          case Command.PutMeta(var row) -> putMeta(row);
+          case Command.BeginTerm(var term) -> beginTerm(term);
+        };
+    return (R) response;
   }
 
   /** Counts what was applied, once it is committed. */
@@ -99,7 +118,7 @@ public final class Applier {
     counts.forEach(count -> count.accept(metrics));
   }
 
-  TxnResponse txn(TxnRequest request) throws LogException {
+  private TxnResponse txn(TxnRequest request) throws LogException {
     TxnResponse response = txns.txn(request);
     if (response.getResponsesCount() > 1) {
       counts.add(Metrics::multiOpTxn);
@@ -107,16 +126,11 @@ public final class Applier {
     return response;
   }
 
-  @SuppressWarnings("unchecked") // AuthAdmin gives each command the response of its type
-  <R> R auth(AuthCommand<R> command, Caller caller) {
-    return (R) auth.apply(command, caller, header());
-  }
-
   private ResponseHeader header() {
     return identity.header(pending.revision());
   }
 
-  CompactionResponse compact(CompactionRequest request) {
+  private CompactionResponse compact(CompactionRequest request) {
     if (request.getRevision() <= pending.compactRevision()) {
       throw EtcdError.COMPACTED.exception();
     }
@@ -127,7 +141,7 @@ public final class Applier {
     return CompactionResponse.newBuilder().setHeader(header()).build();
   }
 
-  LeaseGrantResponse grant(LeaseGrantRequest request) {
+  private LeaseGrantResponse grant(LeaseGrantRequest request) {
     if (request.getTTL() > Lessor.TTL_SECONDS_MAX) {
       throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
     }
@@ -148,7 +162,7 @@ public final class Applier {
     pending.setMeta(LeaseRows.BUCKET, LeaseRows.id(leaseId), LeaseRows.blob(leaseId, ttlSeconds));
   }
 
-  LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
+  private LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
     Lease lease = leases.find(request.getID());
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
@@ -188,7 +202,7 @@ public final class Applier {
   }
 
   /** Renews a lease, or revokes it if it has expired (L-4). */
-  LeaseKeepAliveResponse keepAlive(LeaseKeepAliveRequest request) {
+  private LeaseKeepAliveResponse keepAlive(LeaseKeepAliveRequest request) {
     LeaseKeepAliveResponse.Builder response =
         LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(request.getID());
     Lease lease = leases.find(request.getID());
@@ -209,7 +223,7 @@ public final class Applier {
     return response.setTTL(lease.ttlSeconds()).build();
   }
 
-  LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
+  private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(header()).setID(request.getID());
     @Nullable Lease lease = leases.find(request.getID());
@@ -223,7 +237,7 @@ public final class Applier {
     return response.build();
   }
 
-  LeaseLeasesResponse leases() {
+  private LeaseLeasesResponse leases() {
     LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
     for (Lease lease : leases.byRemainingTime()) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
@@ -231,7 +245,7 @@ public final class Applier {
     return response.build();
   }
 
-  Integer expire(Command.ExpireLeases expire) {
+  private Integer expire(Command.ExpireLeases expire) {
     if (expire.newLeader()) {
       leases.renewAll();
     }
@@ -241,12 +255,12 @@ public final class Applier {
     return ended.size();
   }
 
-  MetaRow putMeta(MetaRow row) {
+  private MetaRow putMeta(MetaRow row) {
     pending.setMeta(row.bucket(), row.id(), row.blob());
     return row;
   }
 
-  Long beginTerm(long term) {
+  private Long beginTerm(long term) {
     pending.setMeta(TERM_BUCKET, TERM_ID, ByteString.copyFromUtf8(Long.toString(term)));
     return term;
   }
@@ -296,7 +310,7 @@ public final class Applier {
   }
 
   /** M-2. A list needs a place in the order too, so that it shows every earlier change. */
-  AlarmResponse alarm(AlarmRequest request) {
+  private AlarmResponse alarm(AlarmRequest request) {
     AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(header());
     if (request.getAction() == AlarmAction.GET) {
       return response.addAllAlarms(meta.alarms().current().listedBy(request)).build();
@@ -331,7 +345,7 @@ public final class Applier {
    *
    * @param target a valid version; null to cancel
    */
-  DowngradeResponse downgrade(DowngradeAction action, @Nullable String target) {
+  private DowngradeResponse downgrade(DowngradeAction action, @Nullable String target) {
     DowngradeJob job = meta.downgrade();
     if (target != null && job.target() != null) {
       throw EtcdError.DOWNGRADE_IN_PROGRESS.exception();

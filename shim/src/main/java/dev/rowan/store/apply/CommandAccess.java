@@ -13,9 +13,10 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.auth.AuthState;
 import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.auth.Caller;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
 import java.util.List;
 
 /**

@@ -2,12 +2,12 @@ package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.store.alarm.AlarmRows;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.lease.LeaseRows;
 import dev.rowan.store.lease.Lessor;
+import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.LeaseRows;
 import java.time.Duration;
 import java.util.List;
 

@@ -2,17 +2,17 @@ package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.cluster.Origin;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
+import dev.rowan.store.model.Origin;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,11 +59,7 @@ public final class StoreState {
    *     was serving
    */
   public static StoreState load(
-      RevisionLog log,
-      ValueCache values,
-      AuthStore auth,
-      LongSupplier nanoTime,
-      Duration leaseGrace)
+      CommitLog log, ValueCache values, AuthStore auth, LongSupplier nanoTime, Duration leaseGrace)
       throws LogException {
     KeyIndex index = new KeyIndex();
     MetaState meta =
@@ -210,7 +206,7 @@ public final class StoreState {
     return meta.downgrade();
   }
 
-  private static final class Loader implements RevisionLog.LoadVisitor {
+  private static final class Loader implements CommitLog.LoadVisitor {
     private final KeyIndex index;
     private final MetaState meta;
     private final Duration leaseGrace;

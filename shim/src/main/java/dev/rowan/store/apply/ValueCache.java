@@ -2,9 +2,9 @@ package dev.rowan.store.apply;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.telemetry.metrics.Registrar;
@@ -46,7 +46,7 @@ public final class ValueCache {
   /** Bytes of recent rows that an event loop or the hub copies for one answer. */
   private static final int COPIED_BYTES_MAX = 512 << 10;
 
-  private final RevisionLog log;
+  private final CommitLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
 
@@ -55,16 +55,16 @@ public final class ValueCache {
 
   final long responseBytesMax;
 
-  public ValueCache(RevisionLog log, MemoryBudget memory) {
+  public ValueCache(CommitLog log, MemoryBudget memory) {
     this(log, memory.cacheBytes(), memory.responseBytes());
   }
 
   /** A cache of a command, whose responses may use the whole budget. */
-  public ValueCache(RevisionLog log, long cacheBytes) {
+  public ValueCache(CommitLog log, long cacheBytes) {
     this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes());
   }
 
-  private ValueCache(RevisionLog log, long cacheBytes, long responseBytesMax) {
+  private ValueCache(CommitLog log, long cacheBytes, long responseBytesMax) {
     this.log = log;
     this.responseBytesMax = responseBytesMax;
     long recentBytes = cacheBytes / RECENT_SHARE;

@@ -21,6 +21,8 @@ import dev.rowan.proto.etcdserverpb.AuthUserListResponse;
 import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Caller;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.proto.authpb.Permission;
 import dev.rowan.proto.authpb.Role;
 import dev.rowan.proto.authpb.User;
+import dev.rowan.store.request.Caller;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -5,6 +5,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.authpb.Role;
 import dev.rowan.proto.authpb.User;
+import dev.rowan.store.request.Caller;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

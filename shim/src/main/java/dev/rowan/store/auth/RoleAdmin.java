@@ -18,6 +18,7 @@ import dev.rowan.proto.etcdserverpb.AuthRoleListResponse;
 import dev.rowan.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.rowan.proto.etcdserverpb.AuthRoleRevokePermissionResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.store.request.Caller;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.rowan.store.cluster;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.store.model.Leadership;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 

@@ -2,11 +2,12 @@ package dev.rowan.store.cluster;
 
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +25,7 @@ public final class Instances {
 
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
-  private final RevisionLog revisionLog;
+  private final @Nullable SharedLog revisionLog;
   private final long id = new SecureRandom().nextLong();
   private final long memberId;
   private final String name;
@@ -41,7 +42,10 @@ public final class Instances {
   private boolean left;
 
   private Instances(
-      RevisionLog revisionLog, long memberId, String name, Supplier<List<String>> clientUrls) {
+      @Nullable SharedLog revisionLog,
+      long memberId,
+      String name,
+      Supplier<List<String>> clientUrls) {
     this.revisionLog = revisionLog;
     this.memberId = memberId;
     this.name = name;
@@ -52,10 +56,14 @@ public final class Instances {
   /**
    * Joins the instances that share a log. Blocks on the database.
    *
+   * @param revisionLog null for the only instance of a file
    * @param clientUrls where clients reach this instance, read again for each announcement
    */
   public static Instances join(
-      RevisionLog revisionLog, long memberId, String name, Supplier<List<String>> clientUrls)
+      @Nullable SharedLog revisionLog,
+      long memberId,
+      String name,
+      Supplier<List<String>> clientUrls)
       throws LogException {
     var instances = new Instances(revisionLog, memberId, name, clientUrls);
     List<InstanceRow> _ = instances.announce();
@@ -77,7 +85,7 @@ public final class Instances {
     synchronized (this) {
       if (ended <= before && !left) {
         begun++;
-        living = revisionLog.announce(self());
+        living = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
         ended = begun;
       }
       return living;
@@ -100,7 +108,7 @@ public final class Instances {
 
   /** Whether other instances can share the log. */
   public boolean shared() {
-    return revisionLog.shared();
+    return revisionLog != null;
   }
 
   /** Whether no other instance is alive. */
@@ -125,7 +133,9 @@ public final class Instances {
   public synchronized void leave() {
     left = true;
     try {
-      revisionLog.leave(self());
+      if (revisionLog != null) {
+        revisionLog.leave(self());
+      }
     } catch (LogException e) {
       log.atDebug().addKeyValue("error", e.getMessage()).log("cannot remove this instance");
     }

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.store.request.Queued;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

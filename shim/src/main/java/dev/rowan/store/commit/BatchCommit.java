@@ -1,16 +1,21 @@
 package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.Applier;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Forwarding;
+import dev.rowan.store.request.QueuedCommand;
+import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +42,7 @@ final class BatchCommit {
   /** Pause before a database that failed is asked again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
-  private final RevisionLog revisionLog;
+  private final CommitLog revisionLog;
   private final StoreState state;
   private final LogReader reader;
   private final LeaseGrace grace;
@@ -50,7 +55,7 @@ final class BatchCommit {
   private volatile boolean stopping;
 
   BatchCommit(
-      RevisionLog revisionLog,
+      CommitLog revisionLog,
       StoreState state,
       LogReader reader,
       LeaseGrace grace,
@@ -180,7 +185,7 @@ final class BatchCommit {
       throws LogException, InterruptedException {
     grace.extendLeases();
     try (PendingBatch pending = state.newBatch()) {
-      Applier applier = new Applier(pending, identity, revisionLog.shared());
+      Applier applier = new Applier(pending, identity, revisionLog instanceof SharedLog);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
         return;
@@ -213,7 +218,7 @@ final class BatchCommit {
         break;
       }
       try {
-        responses.add(queued.apply(applier));
+        responses.add(applyOne(queued, applier));
       } catch (ResponseRows.NoMemory e) {
         log.atWarn()
             .addKeyValue("error", e.getStatus().getDescription())
@@ -230,6 +235,17 @@ final class BatchCommit {
       }
     }
     return responses;
+  }
+
+  /** Applies a command. Returns what responds to its client, once the batch is committed. */
+  private static <R> Runnable applyOne(QueuedCommand<R> queued, Applier applier)
+      throws LogException {
+    try {
+      R response = applier.apply(queued.command(), queued.caller());
+      return () -> queued.respond(response);
+    } catch (EtcdException rejection) {
+      return () -> queued.fail(rejection);
+    }
   }
 
   /** Appends a batch and publishes it. */
@@ -357,7 +373,7 @@ final class BatchCommit {
   private void proveCurrent(List<QueuedCommand<?>> batch) throws LogException {
     boolean answersClients =
         batch.stream().anyMatch(queued -> !(queued.command() instanceof Command.ExpireLeases));
-    if (answersClients && revisionLog.shared() && moved(state.head(), revisionLog.head())) {
+    if (answersClients && reader.isOutdated()) {
       throw new LogException.Conflict("another instance has written");
     }
   }

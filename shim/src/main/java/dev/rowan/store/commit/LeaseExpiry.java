@@ -1,7 +1,7 @@
 package dev.rowan.store.commit;
 
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.request.Command;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

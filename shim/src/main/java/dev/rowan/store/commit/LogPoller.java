@@ -2,7 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
@@ -31,7 +31,7 @@ public final class LogPoller implements AutoCloseable {
   /** The interval is the time since the last find divided by this. */
   private static final int PAUSE_DIVISOR = 20;
 
-  private final RevisionLog revisionLog;
+  private final SharedLog revisionLog;
   private final KeyIndex index;
   private final Sequencer sequencer;
   private final Consumer<Throwable> fatal;
@@ -45,7 +45,7 @@ public final class LogPoller implements AutoCloseable {
   /**
    * Makes a poller that is not started yet. A defect fails the store: watchers would get no events.
    */
-  public LogPoller(RevisionLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
+  public LogPoller(SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
     this.revisionLog = revisionLog;
     this.index = index;
     this.sequencer = sequencer;
@@ -54,16 +54,14 @@ public final class LogPoller implements AutoCloseable {
   }
 
   public void start() {
-    if (revisionLog.shared()) {
-      thread.start();
-    }
+    thread.start();
   }
 
   private void run() {
     try {
       while (!stopping) {
         long position = revisionLog.awaitAppend(pause(System.nanoTime() - foundNanos));
-        if (position == RevisionLog.NO_NOTIFICATION) {
+        if (position == SharedLog.NO_NOTIFICATION) {
           ask();
         } else {
           sequencer.grace().headReceived();

@@ -1,16 +1,18 @@
 package dev.rowan.store.commit;
 
 import dev.rowan.dialects.ChangesPage;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.KeyEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +31,11 @@ final class LogReader {
   /** Time after another instance's append during which appends go by turns. */
   private static final Duration CONTENDED = Duration.ofSeconds(1);
 
-  private final RevisionLog revisionLog;
+  private final CommitLog revisionLog;
   private final StoreState state;
+
+  /** Null if no other instance can append. */
+  private final @Nullable SharedLog shared;
 
   /** Rows with a lease whose lease comes with a later page. */
   private final List<LogRow> unattached = new ArrayList<>();
@@ -39,11 +44,12 @@ final class LogReader {
   private long contendedNanos = System.nanoTime() - CONTENDED.toNanos() - 1;
 
   /** What the others appended before this instance's turn; null once it is read. */
-  private RevisionLog.@Nullable Changes unread;
+  private CommitLog.@Nullable Changes unread;
 
-  LogReader(RevisionLog revisionLog, StoreState state) {
+  LogReader(CommitLog revisionLog, StoreState state) {
     this.revisionLog = revisionLog;
     this.state = state;
+    this.shared = revisionLog instanceof SharedLog others ? others : null;
   }
 
   /** Notes that another instance appends too. */
@@ -53,15 +59,15 @@ final class LogReader {
 
   /** Takes the turn if other instances append too. Returns whether {@link #endTurn} must follow. */
   boolean takeTurn() {
-    if (System.nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
-      unread = revisionLog.takeTurn(state.head(), SYNC_ROWS_MAX);
+    if (shared != null && System.nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
+      unread = shared.takeTurn(state.head(), SYNC_ROWS_MAX);
     }
     return unread != null;
   }
 
   /** Reads what the others appended before this turn. */
   void readTurn() throws LogException {
-    RevisionLog.Changes changes = unread;
+    CommitLog.Changes changes = unread;
     unread = null;
     if (changes != null && changes.head().position() != state.head().position()) {
       noteContention();
@@ -71,7 +77,22 @@ final class LogReader {
 
   void endTurn() {
     unread = null;
-    revisionLog.endTurn();
+    Objects.requireNonNull(shared).endTurn();
+  }
+
+  /**
+   * Whether the log has left the known head: another instance appended, or the database went
+   * backwards.
+   */
+  boolean isOutdated() throws LogException {
+    return shared != null && BatchCommit.moved(state.head(), shared.head());
+  }
+
+  /** Fails if a shared log went backwards. */
+  void checkContinues() throws LogException {
+    if (shared != null) {
+      sync(false);
+    }
   }
 
   /**
@@ -105,9 +126,9 @@ final class LogReader {
   }
 
   /** Applies a page and reads the following ones. */
-  private void readOn(RevisionLog.Changes first) throws LogException {
+  private void readOn(CommitLog.Changes first) throws LogException {
     apply(first);
-    RevisionLog.Changes read = first;
+    CommitLog.Changes read = first;
     while (read.more()) {
       read = revisionLog.changesSince(state.head(), SYNC_ROWS_MAX);
       apply(read);
@@ -115,7 +136,7 @@ final class LogReader {
     attach();
   }
 
-  private void apply(RevisionLog.Changes read) {
+  private void apply(CommitLog.Changes read) {
     if (read.more()) {
       // The last page has the permissions that changed among these rows.
       state.meta().auth().setBehind(true);

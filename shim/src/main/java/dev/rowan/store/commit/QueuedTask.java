@@ -2,7 +2,8 @@ package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Queued;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,12 +29,12 @@ final class QueuedTask<R> extends Queued {
   }
 
   @Override
-  int sizeBytes() {
+  public int sizeBytes() {
     return Command.OVERHEAD_BYTES;
   }
 
   @Override
-  boolean closed() {
+  public boolean closed() {
     return claimed();
   }
 

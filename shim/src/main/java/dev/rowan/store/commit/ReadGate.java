@@ -5,10 +5,12 @@ import static java.util.stream.Collectors.groupingBy;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,9 +31,9 @@ import org.slf4j.LoggerFactory;
  * Delays linearizable reads until this instance has every write that was acknowledged before they
  * came (KV-3).
  *
- * <p>If no other instance writes the log, that is always true. Over a shared database, one query of
- * the head serves all reads that wait, and new reads gather for the next query. Then the index
- * catches up, and each read runs on the event loop that it came from.
+ * <p>Only a shared log needs the gate. One query of the head serves all reads that wait, and new
+ * reads gather for the next query. Then the index catches up, and each read runs on the event loop
+ * that it came from.
  */
 public final class ReadGate implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReadGate.class);
@@ -48,7 +50,7 @@ public final class ReadGate implements AutoCloseable {
   /** If a query served this many reads, the next query waits for as many and more. */
   private static final int GATHER_FROM = 4;
 
-  private final RevisionLog revisionLog;
+  private final SharedLog revisionLog;
   private final KeyIndex index;
   private final Sequencer sequencer;
   private final long timeoutNanos;
@@ -67,7 +69,7 @@ public final class ReadGate implements AutoCloseable {
    * current.
    */
   public ReadGate(
-      RevisionLog revisionLog,
+      SharedLog revisionLog,
       KeyIndex index,
       Sequencer sequencer,
       Duration requestTimeout,
@@ -81,34 +83,11 @@ public final class ReadGate implements AutoCloseable {
     this.thread = host.named("rowan-reads", this::run);
   }
 
-  /** A read that waits. Neither method may block. */
-  public interface Read {
-    /** Reads: the index is current enough. */
-    void run();
-
-    /** Answers that the index could not be made current in time. */
-    void reject(EtcdException rejection);
-
-    static Read of(Runnable run, Consumer<EtcdException> reject) {
-      return new Read() {
-        @Override
-        public void run() {
-          run.run();
-        }
-
-        @Override
-        public void reject(EtcdException rejection) {
-          reject.accept(rejection);
-        }
-      };
-    }
-  }
-
   private static final class Waiting extends TimedCall {
-    private final Read read;
+    private final LinearizableRead read;
     private final Executor home;
 
-    Waiting(Read read, Executor home, long deadlineNanos) {
+    Waiting(LinearizableRead read, Executor home, long deadlineNanos) {
       super(deadlineNanos, CallTrace.current());
       this.read = read;
       this.home = home;
@@ -142,17 +121,12 @@ public final class ReadGate implements AutoCloseable {
   }
 
   public void start() {
-    if (revisionLog.shared()) {
-      thread.start();
-    }
+    thread.start();
   }
 
-  /** Runs a read when it is linearizable: at once where this instance is the only writer. */
-  public void whenCurrent(Read read) {
-    if (!revisionLog.shared()) {
-      read.run();
-      return;
-    }
+  /** Runs a read when it is linearizable. */
+  public void whenCurrent(LinearizableRead read) {
+
     Waiting waiting = new Waiting(read, home.get(), System.nanoTime() + timeoutNanos);
     if (!admit(waiting)) {
       waiting.fail(EtcdError.STOPPED.exception());

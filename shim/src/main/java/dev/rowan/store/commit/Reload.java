@@ -1,8 +1,8 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.apply.MetaState;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.KeyIndex;
@@ -14,7 +14,7 @@ import java.util.List;
  * it had not read. What is served stays as it is until everything is loaded. Runs on the
  * sequencer's thread.
  */
-final class Reload implements RevisionLog.LoadVisitor {
+final class Reload implements CommitLog.LoadVisitor {
   private final KeyIndex index = new KeyIndex();
   private final List<MetaRow> rows = new ArrayList<>();
 

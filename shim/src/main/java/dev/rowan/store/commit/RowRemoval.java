@@ -2,7 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * batches.
  */
 final class RowRemoval {
-  private final RevisionLog revisionLog;
+  private final LogUpkeep revisionLog;
   private final StoreState state;
   private final LogReader reader;
   private final Metrics metrics;
@@ -22,7 +22,7 @@ final class RowRemoval {
   /** Null if pruned rows are deleted. */
   private volatile @Nullable History history;
 
-  RowRemoval(RevisionLog revisionLog, StoreState state, LogReader reader, Metrics metrics) {
+  RowRemoval(LogUpkeep revisionLog, StoreState state, LogReader reader, Metrics metrics) {
     this.revisionLog = revisionLog;
     this.state = state;
     this.reader = reader;
@@ -38,10 +38,8 @@ final class RowRemoval {
   Sequencer.Pruned prune(Garbage garbage, int from, int end, long compactRevision)
       throws LogException {
     long started = System.nanoTime();
-    if (revisionLog.shared()) {
-      // Fails if the log went backwards. Rows that were garbage may live in a restored backup.
-      reader.sync(false);
-    }
+    // Rows that were garbage may live in a restored backup.
+    reader.checkContinues();
     long[] ids = garbage.ids(from, end);
     long[] ends = garbage.ends(from, end);
     History kept = history;

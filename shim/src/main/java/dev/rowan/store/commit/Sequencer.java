@@ -7,12 +7,19 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.apply.Command;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.auth.Caller;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.Garbage;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.CommandQueue;
+import dev.rowan.store.request.Forwarding;
+import dev.rowan.store.request.Queued;
+import dev.rowan.store.request.QueuedCommand;
+import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Registrar;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.StreamObserver;
@@ -20,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * publish index at 13, tell the hub, answer a and b with their revisions and c with its rejection
  * </pre>
  */
-public final class Sequencer implements AutoCloseable {
+public final class Sequencer implements CommandQueue, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Sequencer.class);
 
   /** After this time without commands, the log may do its upkeep. */
@@ -94,7 +102,7 @@ public final class Sequencer implements AutoCloseable {
     this.thread = host.named("rowan-sequencer", this::run);
   }
 
-  /** Forwards commands to a leader. Called before the start. */
+  @Override
   public void forwardTo(Forwarding there) {
     forwarding = there;
     commits.forwardTo(there);
@@ -140,18 +148,14 @@ public final class Sequencer implements AutoCloseable {
     }
   }
 
-  /**
-   * Queues a command that another instance forwarded, and never forwards it again.
-   *
-   * @param atMost time until the command is rejected
-   */
+  @Override
   public <R> void submitHere(
       Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost) {
     long deadlineNanos = System.nanoTime() + atMost.toNanos();
     queue(new QueuedCommand<>(command, caller, reply, deadlineNanos, CallTrace.current()));
   }
 
-  /** Queues the command here, even if it was first meant for the leader. */
+  @Override
   public void queue(QueuedCommand<?> queued) {
     offer(queued);
   }
@@ -169,12 +173,7 @@ public final class Sequencer implements AutoCloseable {
     }
   }
 
-  /**
-   * Queues a command of the server itself.
-   *
-   * @return the response, or the rejection as an {@link EtcdException}. Dependent stages run on the
-   *     sequencer's thread and must not block
-   */
+  @Override
   public <R> CompletableFuture<R> submit(Command<R> command) {
     CompletableFuture<R> outcome = new CompletableFuture<>();
     submit(
@@ -205,7 +204,7 @@ public final class Sequencer implements AutoCloseable {
    * @param atMost time after which the result is "request timed out"
    * @return the result, or an {@link EtcdException}. Dependent stages must not block
    */
-  public <R> CompletableFuture<R> runBetweenBatches(Task<R> task, Duration atMost) {
+  private <R> CompletableFuture<R> runBetweenBatches(Task<R> task, Duration atMost) {
     return enqueue(
         () -> {
           try {
@@ -216,6 +215,30 @@ public final class Sequencer implements AutoCloseable {
           }
         },
         atMost.toNanos());
+  }
+
+  /**
+   * Runs a step of upkeep, and waits for it. A file has one writer, so there the step runs between
+   * two batches. Over a shared log, it runs on the calling thread.
+   *
+   * @throws EtcdException if the sequencer could not run it
+   */
+  public <R> R runUpkeep(Task<R> step, Duration atMost) throws LogException, InterruptedException {
+    if (revisionLog instanceof SharedLog) {
+      return step.run();
+    }
+    try {
+      return runBetweenBatches(step, atMost).get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof EtcdException rejection
+          ? rejection
+          : new IllegalStateException(e.getCause());
+    }
+  }
+
+  /** As {@link #runUpkeep(Task, Duration)}, within a request's time. */
+  public <R> R runUpkeep(Task<R> step) throws LogException, InterruptedException {
+    return runUpkeep(step, Duration.ofNanos(requestTimeoutNanos));
   }
 
   /** As {@link #runBetweenBatches(Task, Duration)}, within a request's time. */
@@ -229,12 +252,7 @@ public final class Sequencer implements AutoCloseable {
     return queued.result();
   }
 
-  /**
-   * Reads what other instances appended, at least up to a position.
-   *
-   * @param certain whether the log is known to reach that far
-   * @return the position reached
-   */
+  @Override
   public CompletableFuture<Long> sync(long position, boolean certain) {
     return enqueue(
         () -> {
@@ -279,7 +297,7 @@ public final class Sequencer implements AutoCloseable {
     return grace;
   }
 
-  /** The head that the index is at, or is just being published at. */
+  @Override
   public Head head() {
     return state.head();
   }
@@ -379,9 +397,10 @@ public final class Sequencer implements AutoCloseable {
     List<QueuedCommand<?>> batch = new ArrayList<>(gathered.size());
     List<QueuedTask<?>> tasks = new ArrayList<>();
     for (Queued queued : gathered) {
-      switch (queued) {
-        case QueuedCommand<?> command -> batch.add(command);
-        case QueuedTask<?> task -> tasks.add(task);
+      if (queued instanceof QueuedCommand<?> command) {
+        batch.add(command);
+      } else {
+        tasks.add((QueuedTask<?>) queued);
       }
     }
     inFlight = gathered;

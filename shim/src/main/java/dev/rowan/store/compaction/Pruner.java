@@ -2,10 +2,11 @@ package dev.rowan.store.compaction;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.model.PruningHold;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ public final class Pruner {
     this.index = index;
     this.sequencer = sequencer;
     this.timer = timer;
-    this.size = new StepSize(Math.min(rowsMax, RevisionLog.PRUNE_ROWS_MAX));
+    this.size = new StepSize(Math.min(rowsMax, LogUpkeep.PRUNE_ROWS_MAX));
     this.pause = pause;
     this.delay = delay;
     this.prunableTo = prunableTo;
@@ -137,7 +138,7 @@ public final class Pruner {
    * @param atMost time after which the hold ends by itself
    * @return a hold that has ended already if some of these rows may be pruned
    */
-  public synchronized Hold hold(String holder, long revision, Duration atMost) {
+  public synchronized PruningHold hold(String holder, long revision, Duration atMost) {
     Hold hold = new Hold(holder, revision, atMost);
     if (Math.max(prunedTo, pruningTo) <= revision) {
       holds.add(hold);
@@ -147,12 +148,11 @@ public final class Pruner {
   }
 
   /** Keeps the rows that the index's current view, or a later one, can read. */
-  public synchronized Hold hold(String holder, Duration atMost) {
+  public synchronized PruningHold hold(String holder, Duration atMost) {
     return hold(holder, index.view().compactRevision(), atMost);
   }
 
-  /** Delays pruning by this instance. Other instances of a shared log don't know it. Any thread. */
-  public final class Hold implements AutoCloseable {
+  private final class Hold implements PruningHold {
     private final String holder;
     private final Duration atMost;
 
@@ -168,14 +168,14 @@ public final class Pruner {
       this.atMost = atMost;
     }
 
-    /** Whether the rows are still kept. */
+    @Override
     public boolean isHeld() {
       synchronized (Pruner.this) {
         return holds.contains(this);
       }
     }
 
-    /** Moves the hold to a later revision, and starts its time again. An ended hold stays ended. */
+    @Override
     public void advance(long later) {
       synchronized (Pruner.this) {
         if (isHeld()) {
@@ -186,22 +186,18 @@ public final class Pruner {
       }
     }
 
-    /**
-     * Lets urgent pruning shorten this hold. Pruning is urgent while a client waits for it.
-     *
-     * @param moveOn asks the holder to advance within two seconds. Must not block
-     */
+    @Override
     public void yieldTo(Runnable moveOn) {
       synchronized (Pruner.this) {
         whenUrgent = moveOn;
         if (!waiting.isEmpty()) {
-          urge();
+          shorten();
         }
       }
     }
 
-    /** Gives a hold that {@linkplain #yieldTo yields} two seconds, if it delays a compaction. */
-    public void urge() {
+    @Override
+    public void shorten() {
       synchronized (Pruner.this) {
         if (whenUrgent != null
             && !urgent
@@ -218,7 +214,7 @@ public final class Pruner {
       urgent = false;
       endAfter(atMost);
       if (!waiting.isEmpty()) {
-        urge();
+        shorten();
       }
     }
 
@@ -373,7 +369,7 @@ public final class Pruner {
     synchronized (this) {
       if (prunedTo < compactRevision) {
         waiting.add(new Waiting(compactRevision, done));
-        holds.forEach(Hold::urge);
+        holds.forEach(Hold::shorten);
         long scheduledTo = pruningTo;
         if (scheduledTo > begunTo) {
           schedule(() -> begin(scheduledTo), delay.of(true));

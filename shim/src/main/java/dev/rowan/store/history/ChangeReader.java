@@ -9,6 +9,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.HistoryExclusions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

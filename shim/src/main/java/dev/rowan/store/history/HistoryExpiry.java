@@ -4,15 +4,16 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.PacedJob;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
@@ -47,7 +48,7 @@ public final class HistoryExpiry {
   /** Pause between two such steps. */
   private static final Duration PAUSE = Duration.ofMillis(20);
 
-  private final RevisionLog revisionLog;
+  private final LogUpkeep revisionLog;
   private final @Nullable HistoryConfig config;
   private final Sequencer sequencer;
   private final BooleanSupplier responsible;
@@ -91,7 +92,7 @@ public final class HistoryExpiry {
    * @param readers may block on the database
    */
   public HistoryExpiry(
-      RevisionLog revisionLog,
+      LogUpkeep revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -108,7 +109,7 @@ public final class HistoryExpiry {
   }
 
   HistoryExpiry(
-      RevisionLog revisionLog,
+      LogUpkeep revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -143,22 +144,22 @@ public final class HistoryExpiry {
         return due.urgent ? Duration.ZERO : PAUSE;
       }
       done = due;
-    } catch (LogException e) {
+    } catch (LogException | EtcdException e) {
       warnOfFailure(e);
-    } catch (CompletionException e) {
-      warnOfFailure(Objects.requireNonNullElse(e.getCause(), e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     return null;
   }
 
   /** Deletes some rows, and returns their number. */
-  private int delete(Due due) throws LogException {
+  private int delete(Due due) throws LogException, InterruptedException {
     Sequencer.Task<Integer> expire =
         () -> {
           History history = revisionLog.history();
           return history == null ? 0 : history.expire(due.through, due.rowsMax());
         };
-    return revisionLog.shared() ? expire.run() : sequencer.runBetweenBatches(expire).join();
+    return sequencer.runUpkeep(expire);
   }
 
   /** Finds the rows to delete; null if there are none. */
@@ -187,7 +188,7 @@ public final class HistoryExpiry {
 
   private boolean isTooLarge(History history, HistoryConfig limits) throws LogException {
     // On a database server, the log can't reuse the space that the history frees.
-    boolean found = sequencer.foundNoSpace() && !revisionLog.shared();
+    boolean found = sequencer.foundNoSpace() && !(revisionLog instanceof SharedLog);
     if (found && makingRoomTo == Long.MAX_VALUE) {
       makingRoomTo = bytes - (bytes + 9) / 10;
     }

@@ -6,14 +6,17 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.store.alarm.AlarmRows;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.HistoryRejection;
+import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.model.StoreView;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
@@ -74,7 +77,7 @@ public final class HistoryImage {
   }
 
   /** The keys, each with its one row. */
-  public KeyIndexView view() {
+  public StoreView view() {
     return view;
   }
 
@@ -83,14 +86,14 @@ public final class HistoryImage {
     return new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS));
   }
 
-  /** Visits the store as {@link RevisionLog#scan} does. */
-  public void scan(RevisionLog.ScanVisitor visitor) throws LogException {
+  /** Visits the store as {@link LogScans#scan} does. */
+  public void scan(LogScans.ScanVisitor visitor) throws LogException {
     Set<Long> leases = leases();
     MetaRows meta = new MetaRows();
     log.scan(0, new Settings(visitor, meta, leases));
     leases.forEach(lease -> meta.apply(endedLease(lease)));
     meta.all().forEach(visitor::meta);
-    long[] ids = ids();
+    long[] ids = view.liveRows().sorted().toArray();
     boolean pruned = false;
     for (int from = 0; from < ids.length; from += ROWS_PER_READ) {
       long[] part = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + ROWS_PER_READ));
@@ -136,30 +139,16 @@ public final class HistoryImage {
     return leases;
   }
 
-  private long[] ids() {
-    long[] ids = new long[Math.toIntExact(view.count(KeyRange.all().from(), null))];
-    int[] next = {0};
-    view.forEachLive(
-        KeyRange.all().from(),
-        null,
-        (entry, id) -> {
-          ids[next[0]++] = id;
-          return true;
-        });
-    Arrays.sort(ids);
-    return ids;
-  }
-
   /** Passes on the current head, and the current meta rows that belong to the image. */
-  private final class Settings implements RevisionLog.ScanVisitor {
-    private final RevisionLog.ScanVisitor visitor;
+  private final class Settings implements LogScans.ScanVisitor {
+    private final LogScans.ScanVisitor visitor;
 
     /** The leases of the image's keys. The scan passes on each live lease and removes it here. */
     private final Set<Long> leases;
 
     private final MetaRows meta;
 
-    Settings(RevisionLog.ScanVisitor visitor, MetaRows meta, Set<Long> leases) {
+    Settings(LogScans.ScanVisitor visitor, MetaRows meta, Set<Long> leases) {
       this.meta = meta;
       this.visitor = visitor;
       this.leases = leases;

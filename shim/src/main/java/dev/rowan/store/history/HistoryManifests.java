@@ -15,6 +15,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.HistoryRejection;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

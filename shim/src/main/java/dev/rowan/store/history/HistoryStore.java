@@ -3,6 +3,7 @@ package dev.rowan.store.history;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -23,6 +24,9 @@ import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryRejection;
+import dev.rowan.store.model.StoreView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -114,7 +118,7 @@ public final class HistoryStore {
     KeyIndex index = new KeyIndex();
     Head head =
         log.load(
-            new RevisionLog.LoadVisitor() {
+            new CommitLog.LoadVisitor() {
               @Override
               public void meta(MetaRow row) {}
 
@@ -126,6 +130,11 @@ public final class HistoryStore {
             });
     index.publish(head.revision(), head.compactRevision(), head.position());
     return index;
+  }
+
+  /** Reads which rows hold the keys of a log that no server uses. */
+  public static StoreView view(RevisionLog log) throws LogException {
+    return index(log).view();
   }
 
   HistoryRows rows() {

@@ -3,6 +3,7 @@ package dev.rowan.store.history;
 import dev.rowan.base.kubernetes.Manifest;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.proto.rowanpb.ManifestEntry;
+import dev.rowan.store.model.HistoryRejection;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

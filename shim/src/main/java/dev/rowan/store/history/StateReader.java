@@ -8,6 +8,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.HistoryExclusions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -2,6 +2,7 @@ package dev.rowan.store.host;
 
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
@@ -49,6 +50,9 @@ public final class Threads {
   public final ThreadPoolExecutor hashing;
   public final ThreadPoolExecutor snapshots;
   public final ThreadPoolExecutor defragmenting;
+
+  /** Rejects late calls, on the timer thread. */
+  public final Deadlines deadlines = new Deadlines();
 
   private final Host host;
 
@@ -127,6 +131,13 @@ public final class Threads {
     } catch (Error e) {
       host.failed().accept(e);
     }
+  }
+
+  /** Runs reads on one of the pools, and rejects those that are late. */
+  public Readers readsOn(Executor pool, Duration timeout) {
+    Readers reads = new Readers(pool, timeout);
+    deadlines.add(reads::rejectLate);
+    return reads;
   }
 
   /** Makes a job of one step on a reader's thread. */

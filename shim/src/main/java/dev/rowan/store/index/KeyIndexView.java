@@ -1,7 +1,10 @@
 package dev.rowan.store.index;
 
+import com.google.protobuf.ByteString;
+import dev.rowan.store.model.StoreView;
 import java.util.Arrays;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Ranges include {@code from} and exclude {@code to}, in unsigned byte order. A null {@code to}
  * means no end. A range that ends before it starts is empty.
  */
-public final class KeyIndexView {
+public final class KeyIndexView implements StoreView {
   private final Node root;
   private final KeyCountHistory countHistory;
   private final long revision;
@@ -57,19 +60,38 @@ public final class KeyIndexView {
     return countHistory;
   }
 
-  /** The newest revision of this view. */
+  @Override
   public long revision() {
     return revision;
   }
 
-  /** The oldest readable revision; -1 before the first compaction. */
+  @Override
   public long compactRevision() {
     return compactRevision;
   }
 
-  /** The log's position at this view. */
+  @Override
   public long position() {
     return position;
+  }
+
+  @Override
+  public long rowAt(ByteString key, long atRevision) {
+    KeyEntry entry = get(key.toByteArray());
+    return entry == null ? -1 : entry.idAt(atRevision);
+  }
+
+  @Override
+  public LongStream liveRows() {
+    LongStream.Builder ids = LongStream.builder();
+    forEachLive(
+        new byte[0],
+        null,
+        (_, id) -> {
+          ids.add(id);
+          return true;
+        });
+    return ids.build();
   }
 
   /** Finds a key's entry, which may be deleted; null if no change of the key is kept. */

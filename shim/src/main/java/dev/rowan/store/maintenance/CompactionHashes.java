@@ -3,6 +3,7 @@ package dev.rowan.store.maintenance;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.KvHash;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.TreeSet;

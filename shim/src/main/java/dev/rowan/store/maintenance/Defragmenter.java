@@ -3,7 +3,7 @@ package dev.rowan.store.maintenance;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -12,7 +12,6 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.LockSupport;
@@ -58,16 +57,12 @@ public final class Defragmenter {
    * @param thread a thread for this alone
    */
   public Defragmenter(
-      RevisionLog revisionLog,
+      LogUpkeep revisionLog,
       Sequencer sequencer,
       StoreSize size,
       Executor thread,
       Metrics metrics) {
-    this(
-        revisionLog.shared() ? revisionLog::defragment : () -> stepOn(sequencer, revisionLog),
-        size,
-        thread,
-        metrics);
+    this(() -> sequencer.runUpkeep(revisionLog::defragment, STEP_MAX), size, thread, metrics);
   }
 
   Defragmenter(Work work, StoreSize size, Executor thread, Metrics metrics) {
@@ -174,18 +169,6 @@ public final class Defragmenter {
       if (!cancelled(reply)) {
         reply.onError(rejection);
       }
-    }
-  }
-
-  /** Takes one step on the sequencer's thread, and waits for it. */
-  private static boolean stepOn(Sequencer sequencer, RevisionLog revisionLog)
-      throws InterruptedException {
-    try {
-      return sequencer.runBetweenBatches(revisionLog::defragment, STEP_MAX).get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof EtcdException rejection
-          ? rejection
-          : new IllegalStateException(e.getCause());
     }
   }
 }

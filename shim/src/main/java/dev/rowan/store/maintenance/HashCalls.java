@@ -11,6 +11,7 @@ import dev.rowan.proto.etcdserverpb.HashResponse;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.KvHash;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;

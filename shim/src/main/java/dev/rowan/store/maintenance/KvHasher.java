@@ -4,11 +4,13 @@ import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.KvHash;
+import dev.rowan.store.model.RowChecksum;
 import java.util.Optional;
 
 /**
@@ -29,9 +31,9 @@ import java.util.Optional;
 public final class KvHasher {
   private static final KeyRange ALL = KeyRange.all();
 
-  private final RevisionLog log;
+  private final LogScans log;
 
-  public KvHasher(RevisionLog log) {
+  public KvHasher(LogScans log) {
     this.log = log;
   }
 
@@ -95,7 +97,7 @@ public final class KvHasher {
     RowChecksum checksum = new RowChecksum();
     log.scan(
         Long.MAX_VALUE,
-        new RevisionLog.ScanVisitor() {
+        new LogScans.ScanVisitor() {
           @Override
           public boolean head(Head head) {
             return true;
@@ -148,7 +150,7 @@ public final class KvHasher {
   }
 
   /** Hashes the rows of one scan of the log. Not thread safe. */
-  public static final class Scan implements RevisionLog.ScanVisitor {
+  public static final class Scan implements LogScans.ScanVisitor {
     /** Accepts every compact revision of the log. */
     private static final long ANY = Long.MIN_VALUE;
 

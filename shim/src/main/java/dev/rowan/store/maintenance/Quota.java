@@ -10,12 +10,11 @@ import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.alarm.AlarmStore;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.WriteCost;
-import dev.rowan.store.auth.Caller;
 import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
 import io.grpc.stub.StreamObserver;
-import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,19 +60,6 @@ public final class Quota {
   /** The quota as Status reports it; negative for no limit. */
   public long bytes() {
     return configuredBytes;
-  }
-
-  /** Warns if a file would fill its volume before the quota raises the alarm. */
-  public void warnIfLargerThanVolume(Path file) {
-    long room = file.toFile().getUsableSpace() + file.toFile().length();
-    if (configuredBytes > room) {
-      log.atWarn()
-          .addKeyValue("quotaBytes", configuredBytes)
-          .addKeyValue("roomBytes", room)
-          .log(
-              "the volume has less room than the quota, and a full volume can't be compacted."
-                  + " Set --quota-backend-bytes to half of the room, or enlarge the volume");
-    }
   }
 
   /** Whether four fifths of the quota are in use. */

@@ -1,8 +1,8 @@
 package dev.rowan.store.maintenance;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.RevisionLog.LogSize;
+import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.store.apply.Change;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
@@ -28,12 +28,12 @@ public final class StoreSize {
 
   private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
 
-  private final RevisionLog revisionLog;
+  private final LogUpkeep revisionLog;
   private final AtomicLong bytesSince = new AtomicLong();
   private volatile LogSize measured;
   private volatile long measuredNanos = System.nanoTime();
 
-  public StoreSize(RevisionLog revisionLog) throws LogException {
+  public StoreSize(LogUpkeep revisionLog) throws LogException {
     this.revisionLog = revisionLog;
     this.measured = revisionLog.size();
   }

@@ -6,7 +6,7 @@ import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class ResourceSizes {
 
   private static final Logger log = LoggerFactory.getLogger(ResourceSizes.class);
 
-  private final RevisionLog revisionLog;
+  private final LogScans revisionLog;
   private final KeyIndex index;
   private final PacedJob job;
   private volatile Sizes measured = new Sizes(Map.of(), 0);
@@ -75,7 +75,7 @@ public final class ResourceSizes {
    * @param readers may block on the database
    */
   public ResourceSizes(
-      RevisionLog revisionLog, KeyIndex index, Executor readers, ScheduledExecutorService timer) {
+      LogScans revisionLog, KeyIndex index, Executor readers, ScheduledExecutorService timer) {
     this.revisionLog = revisionLog;
     this.index = index;
     this.job = new PacedJob(this::step, readers, timer);

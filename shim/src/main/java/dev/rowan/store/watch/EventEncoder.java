@@ -8,6 +8,7 @@ import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.mvccpb.Event.EventType;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.request.WatchFrame;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;

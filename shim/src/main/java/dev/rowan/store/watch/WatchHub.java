@@ -1,5 +1,6 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.CommitListener;
 import dev.rowan.store.host.Host;
@@ -111,6 +112,10 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         "etcd_debugging_mvcc_pending_events_total");
   }
 
+  ResponseHeader header(long revision) {
+    return store.identity().header(revision);
+  }
+
   public void start() {
     thread.start();
   }
@@ -185,7 +190,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /** Runs a task on the hub's thread, after the commits that are in the queue. */
-  public void execute(Consumer<WatchStreams> task) {
+  void execute(Consumer<WatchStreams> task) {
     tasks.add(() -> task.accept(streams));
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.store.watch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.store.request.WatchFrame;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * One Watch call with its watchers. Belongs to the hub's thread. Only {@link #ready} and sending
  * events are safe for any thread, because a {@link CatchUp} sends while the hub does.
  */
-public final class WatchStream {
+final class WatchStream {
   /** Bytes of events after which a sender checks for room again, at the end of a revision. */
   static final int BURST_BYTES = 512 << 10;
 
@@ -26,7 +27,7 @@ public final class WatchStream {
   static final int MERGED_BYTES_MAX = 32 << 10;
 
   /** The watch id of a response that belongs to no watcher. */
-  public static final long NO_WATCHER = -1;
+  static final long NO_WATCHER = -1;
 
   private final ServerCallStreamObserver<WatchFrame> call;
   private final int fragmentBytes;
@@ -41,7 +42,7 @@ public final class WatchStream {
    *
    * @param fragmentBytes a response of this size or more is split if its watcher allows it
    */
-  public WatchStream(ServerCallStreamObserver<WatchFrame> call, int fragmentBytes) {
+  WatchStream(ServerCallStreamObserver<WatchFrame> call, int fragmentBytes) {
     this.call = call;
     this.fragmentBytes = fragmentBytes;
   }
@@ -55,12 +56,12 @@ public final class WatchStream {
     return watchers;
   }
 
-  public @Nullable Watcher watcher(long id) {
+  @Nullable Watcher watcher(long id) {
     return watchers.get(id);
   }
 
   /** The id of a new watcher: the wanted one, or the next free one if that is 0 (W-2). */
-  public long idFor(long wanted) {
+  long idFor(long wanted) {
     if (wanted != 0) {
       return wanted;
     }
@@ -79,7 +80,7 @@ public final class WatchStream {
   }
 
   /** Accepts the client's next request once there is room for the response. */
-  public void acceptNext() {
+  void acceptNext() {
     nextWaits = !ready();
     if (!nextWaits) {
       call.request(1);
@@ -93,7 +94,7 @@ public final class WatchStream {
     }
   }
 
-  public void send(WatchResponse response) {
+  void send(WatchResponse response) {
     send(new WatchFrame().add(response.toByteArray()));
   }
 

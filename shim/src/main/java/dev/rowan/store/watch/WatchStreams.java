@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 
 /** The open streams, and what their clients request. Belongs to the hub's thread. */
-public final class WatchStreams {
+final class WatchStreams {
   private final WatchedStore store;
   private final SyncedWatchers synced;
   private final UnsyncedWatchers unsynced;
@@ -28,13 +28,13 @@ public final class WatchStreams {
         streams.size(), synced.size() + unsynced.size(), unsynced.size(), unsynced.lagRevisions());
   }
 
-  public void opened(WatchStream stream) {
+  void opened(WatchStream stream) {
     streams.add(stream);
     progress.schedule(stream);
     stream.acceptNext();
   }
 
-  public void closed(WatchStream stream) {
+  void closed(WatchStream stream) {
     stream.close();
     streams.remove(stream);
     progress.remove(stream);
@@ -52,13 +52,13 @@ public final class WatchStreams {
   }
 
   /** Continues with a stream that has room again. */
-  public void ready(WatchStream stream) {
+  void ready(WatchStream stream) {
     stream.resume();
     List.copyOf(stream.watchers().values()).forEach(unsynced::catchUp);
   }
 
   /** The newest revision that a client can have read. Its events may still be in the queue. */
-  public long currentRevision() {
+  long currentRevision() {
     return store.index().view().revision();
   }
 
@@ -66,7 +66,7 @@ public final class WatchStreams {
    * Adds a watcher whose creation was answered. Does nothing if the client left while its request
    * waited: the stream was closed before, so nothing would remove the watcher.
    */
-  public void add(Watcher watcher) {
+  void add(Watcher watcher) {
     if (streams.contains(watcher.stream())) {
       watcher.stream().watchers().put(watcher.id(), watcher);
       unsynced.add(watcher);
@@ -74,7 +74,7 @@ public final class WatchStreams {
   }
 
   /** Cancels a watcher; ignores an unknown id (W-6). */
-  public void cancel(WatchStream stream, long watchId) {
+  void cancel(WatchStream stream, long watchId) {
     Watcher watcher = stream.watcher(watchId);
     if (watcher != null) {
       close(watcher);
@@ -82,7 +82,7 @@ public final class WatchStreams {
     }
   }
 
-  public void requestProgress(WatchStream stream) {
+  void requestProgress(WatchStream stream) {
     progress.answer(stream);
   }
 

@@ -12,7 +12,7 @@ import java.util.List;
  * <p>A synced watcher is sent commits as they come. An unsynced one has missed events: it starts in
  * the past, or its stream had no room. It must catch up first.
  */
-public final class Watcher {
+final class Watcher {
   private final WatchStream stream;
   private final long id;
   private final KeyRange range;
@@ -35,11 +35,10 @@ public final class Watcher {
    * @param progress whether the watcher gets progress notifications
    * @param fragments whether a large response may be split
    */
-  public record WatchOptions(
+  record WatchOptions(
       boolean puts, boolean deletions, boolean previous, boolean progress, boolean fragments) {}
 
-  public Watcher(
-      WatchStream stream, long id, KeyRange range, WatchOptions options, long nextRevision) {
+  Watcher(WatchStream stream, long id, KeyRange range, WatchOptions options, long nextRevision) {
     this.stream = stream;
     this.id = id;
     this.range = range;

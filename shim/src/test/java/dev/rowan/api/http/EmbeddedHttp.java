@@ -12,8 +12,8 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -45,7 +45,7 @@ final class EmbeddedHttp implements AutoCloseable {
   static final Duration MESSAGE_TIME_MAX = Duration.ofSeconds(20);
 
   /** Linearizable reads: /readyz/linearizable_read is answered when the test runs one. */
-  final Queue<ReadGate.Read> reads = new ArrayDeque<>();
+  final Queue<LinearizableRead> reads = new ArrayDeque<>();
 
   /** What the connection gave to other threads; the test runs it. */
   final Queue<Runnable> elsewhere = new ArrayDeque<>();
@@ -68,7 +68,7 @@ final class EmbeddedHttp implements AutoCloseable {
     var health =
         new Health(
             reads::add,
-            new KeyIndex(),
+            new KeyIndex()::view,
             List::of,
             new SettableLeadership(),
             new HealthMetrics(metrics));

@@ -11,8 +11,8 @@ import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.grpc.stub.StreamObserver;
@@ -49,8 +49,8 @@ class GatewayStreamTest {
     var access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
     var health =
         new Health(
-            ReadGate.Read::run,
-            new KeyIndex(),
+            LinearizableRead::run,
+            new KeyIndex()::view,
             List::of,
             new SettableLeadership(),
             new HealthMetrics(new Metrics("test").registry()));

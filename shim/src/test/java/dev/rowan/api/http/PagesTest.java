@@ -10,8 +10,8 @@ import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmType;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.net.InetSocketAddress;
@@ -34,7 +34,7 @@ class PagesTest {
 
   private final Metrics metrics = new Metrics("1.2.3");
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private volatile Consumer<ReadGate.Read> gate = ReadGate.Read::run;
+  private volatile Consumer<LinearizableRead> gate = LinearizableRead::run;
   private volatile List<AlarmMember> alarms = List.of();
   private final SettableLeadership leadership = new SettableLeadership();
   private EventLoops loops;
@@ -48,7 +48,7 @@ class PagesTest {
     Health health =
         new Health(
             read -> gate.accept(read),
-            new KeyIndex(),
+            new KeyIndex()::view,
             () -> alarms,
             leadership,
             new HealthMetrics(metrics.registry()));

@@ -1,6 +1,6 @@
 package dev.rowan.api.http;
 
-import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.model.Leadership;
 import java.util.concurrent.CompletableFuture;
 
 /** Leadership that a test sets. This member leads at first. */

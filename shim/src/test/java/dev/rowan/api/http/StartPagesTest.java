@@ -6,8 +6,8 @@ import com.google.gson.JsonObject;
 import dev.rowan.api.http.StartPages.Stage;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.net.InetSocketAddress;
@@ -101,7 +101,12 @@ final class StartPagesTest {
 
   private Pages pages() {
     return new Pages(
-        new Health(ReadGate.Read::run, new KeyIndex(), List::of, new SettableLeadership(), checks),
+        new Health(
+            LinearizableRead::run,
+            new KeyIndex()::view,
+            List::of,
+            new SettableLeadership(),
+            checks),
         metrics.registry(),
         threads,
         () -> new Pages.Versions("3.7.3", "3.7.0", "3.7.0"),

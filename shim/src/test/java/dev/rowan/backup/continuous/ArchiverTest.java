@@ -7,8 +7,10 @@ import dev.rowan.backup.archive.Segments;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.StoreConfig;
+import dev.rowan.store.request.Credentials;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -139,14 +141,10 @@ final class ArchiverTest extends BackedUpStores {
     machine.bucket.refused = _ -> true;
     machine.put("key", "1");
     machine.put("key", "2");
-    machine.compact();
+    var request = CompactionRequest.newBuilder().setRevision(machine.revision()).setPhysical(true);
     CompletableFuture<CompactionResponse> pruned = new CompletableFuture<>();
 
-    machine
-        .store
-        .pruner()
-        .afterPruning(completing(pruned))
-        .onNext(CompactionResponse.getDefaultInstance());
+    machine.store.compact(request.build(), Credentials.SERVER, completing(pruned));
 
     assertThat(pruned).succeedsWithin(Duration.ofSeconds(30));
     machine.bucket.repair();
@@ -181,6 +179,8 @@ final class ArchiverTest extends BackedUpStores {
             usual.leaseGrace(),
             usual.progressInterval(),
             usual.simpleTokenTtl(),
+            null,
+            usual.limits(),
             1 << 20,
             usual.compaction(),
             null);

@@ -24,13 +24,13 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -237,11 +237,11 @@ abstract class BackedUpStores {
     }
 
     void run(Command<?> command) {
-      var _ = SmallStore.await(store.sequencer().submit(command));
+      var _ = SmallStore.await(store.submit(command));
     }
 
     long revision() {
-      return store.index().view().revision();
+      return store.view().revision();
     }
 
     void put(String key, String value) {
@@ -266,7 +266,7 @@ abstract class BackedUpStores {
     }
 
     void compact() {
-      if (revision() > store.index().view().compactRevision()) {
+      if (revision() > store.view().compactRevision()) {
         run(new Command.Compact(CompactionRequest.newBuilder().setRevision(revision()).build()));
       }
     }

@@ -96,7 +96,7 @@ final class BackupPromises {
   }
 
   long claimsOfOthers(SimulatedServer server) {
-    String own = Long.toUnsignedString(server.store.state().head().clusterId());
+    String own = Long.toUnsignedString(server.store.head().clusterId());
     return claims.stream().filter(claim -> !claim.contains(own)).count();
   }
 

@@ -11,7 +11,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

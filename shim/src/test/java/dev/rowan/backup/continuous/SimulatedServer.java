@@ -16,10 +16,10 @@ import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -147,11 +147,11 @@ final class SimulatedServer {
   }
 
   void run(Command<?> command) {
-    var _ = SmallStore.await(store.sequencer().submit(command));
+    var _ = SmallStore.await(store.submit(command));
   }
 
   long revision() {
-    return store.index().view().revision();
+    return store.view().revision();
   }
 
   void put(String key, String value) {
@@ -159,7 +159,7 @@ final class SimulatedServer {
   }
 
   void compact() {
-    if (revision() > store.index().view().compactRevision()) {
+    if (revision() > store.view().compactRevision()) {
       run(new Command.Compact(CompactionRequest.newBuilder().setRevision(revision()).build()));
     }
   }

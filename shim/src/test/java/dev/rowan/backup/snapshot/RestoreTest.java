@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.backup.snapshot.bolt.BoltWriter;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -20,7 +21,7 @@ import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.SeededMember;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -94,7 +95,7 @@ class RestoreTest {
   private static List<Object> contents(RevisionLog log) throws LogException {
     List<Object> found = new ArrayList<>();
     log.load(
-        new RevisionLog.LoadVisitor() {
+        new CommitLog.LoadVisitor() {
           @Override
           public void meta(MetaRow row) {
             found.add(row);

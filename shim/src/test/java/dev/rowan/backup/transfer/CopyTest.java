@@ -9,12 +9,13 @@ import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.cluster.Origin;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.model.Origin;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ class CopyTest {
     try (RevisionLog log = endpoint.openExisting()) {
       log.scan(
           Long.MAX_VALUE,
-          new RevisionLog.ScanVisitor() {
+          new LogScans.ScanVisitor() {
             @Override
             public boolean head(Head head) {
               content.add(List.of(head.revision(), head.compactRevision()));

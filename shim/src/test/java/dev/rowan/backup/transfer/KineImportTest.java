@@ -12,7 +12,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.lease.LeaseRows;
+import dev.rowan.store.model.LeaseRows;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -138,11 +138,12 @@ class KineImportTest {
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
 
-    assertThat(Predecessor.takeOver(kine(), target())).isNull();
+    assertThat(KineImport.takeOver(kine(), target())).isEqualTo(new KineImport.Takeover.Imported());
     // Another instance came later.
-    assertThat(Predecessor.takeOver(kine(), target()))
-        .rootCause()
-        .isInstanceOf(LogException.Conflict.class);
+    assertThat(KineImport.takeOver(kine(), target()))
+        .isInstanceOfSatisfying(
+            KineImport.Takeover.DatabaseFailed.class,
+            failed -> assertThat(failed.cause()).isInstanceOf(LogException.Conflict.class));
 
     assertThat(CopyTest.content(target()))
         .containsExactly(List.of(2L, 2L), expected(2, "/a", 2, 1, 0));
@@ -160,10 +161,12 @@ class KineImportTest {
           writer.scheduleWithFixedDelay(
               () -> write(next.incrementAndGet()), 0, 100, TimeUnit.MILLISECONDS);
 
-      assertThat(Predecessor.takeOver(kine(), target()))
-          .hasMessageContaining("a kine still writes to");
+      assertThat(KineImport.takeOver(kine(), target()))
+          .isInstanceOfSatisfying(
+              KineImport.Takeover.Rejected.class,
+              rejected -> assertThat(rejected.message()).contains("a kine still writes to"));
     }
-    assertThat(Predecessor.takeOver(kine(), target())).isNull();
+    assertThat(KineImport.takeOver(kine(), target())).isEqualTo(new KineImport.Takeover.Imported());
 
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());
   }

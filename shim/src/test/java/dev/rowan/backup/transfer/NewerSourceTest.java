@@ -13,10 +13,11 @@ import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.cluster.Origin;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.Origin;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class NewerSourceTest {
 
   private void start() throws Exception {
     try (SmallStore store = new SmallStore(data)) {
-      NewerSource.check(store.state, store(), store(), null);
+      NewerSource.check(store.state.origin(), store.state.head(), store(), store(), List.of());
     }
   }
 

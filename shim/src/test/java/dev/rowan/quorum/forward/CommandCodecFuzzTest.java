@@ -7,8 +7,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.fuzz.FuzzContract;
 import dev.rowan.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.rowan.proto.etcdserverpb.PutRequest;
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -8,7 +8,7 @@ import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Limits;
-import dev.rowan.store.compaction.Retention;
+import dev.rowan.store.model.Retention;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

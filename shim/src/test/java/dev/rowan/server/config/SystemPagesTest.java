@@ -6,7 +6,7 @@ import dev.rowan.Documents;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.compaction.Retention;
+import dev.rowan.store.model.Retention;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,6 +9,7 @@ import dev.rowan.proto.etcdserverpb.Compare.CompareResult;
 import dev.rowan.proto.etcdserverpb.Compare.CompareTarget;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.request.Command;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -20,6 +20,8 @@ import dev.rowan.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserDeleteRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Caller;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;

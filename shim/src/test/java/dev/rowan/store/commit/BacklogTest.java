@@ -2,8 +2,9 @@ package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.auth.Caller;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.QueuedCommand;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;

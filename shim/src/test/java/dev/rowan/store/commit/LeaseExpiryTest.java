@@ -2,8 +2,8 @@ package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.store.apply.Command;
-import dev.rowan.store.cluster.Leadership;
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.request.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -17,11 +17,11 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
-import dev.rowan.store.apply.Command;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -209,15 +209,14 @@ final class RejectedRequestTest {
 
   /** Takes no batch before all requests wait, so that they come as one. */
   private RevisionLog gated(RevisionLog log, boolean shared, Check check) {
-    return ChangedLog.of((method, arguments) -> {
-      if (method.getName().equals("shared")) {
-        return shared;
-      }
-      if (method.getName().equals("append")) {
-        gathered.await();
-        check.of((Batch) arguments[0]);
-      }
-      return method.invoke(log, arguments);
-    });
+    ChangedLog.Handler gate =
+        (method, arguments) -> {
+          if (method.getName().equals("append")) {
+            gathered.await();
+            check.of((Batch) arguments[0]);
+          }
+          return method.invoke(log, arguments);
+        };
+    return shared ? ChangedLog.shared(gate) : ChangedLog.of(gate);
   }
 }

@@ -47,9 +47,8 @@ final class RestoredDatabaseTest {
   }
 
   private static RevisionLog shared(AtomicReference<RevisionLog> database) {
-    return ChangedLog.of((method, arguments) -> {
+    return ChangedLog.shared((method, arguments) -> {
       return switch (method.getName()) {
-        case "shared" -> true;
         case "close" -> null;
         default -> method.invoke(database.get(), arguments);
       };

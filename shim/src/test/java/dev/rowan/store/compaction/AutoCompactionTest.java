@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
-import dev.rowan.store.apply.Command;
+import dev.rowan.store.model.Retention;
+import dev.rowan.store.request.Command;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;

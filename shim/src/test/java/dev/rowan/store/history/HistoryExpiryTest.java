@@ -13,6 +13,8 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryExclusions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.LogScans;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.HistoryExclusions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,7 @@ class HistoryImageTest {
   private static List<String> rows(HistoryImage image) throws Exception {
     List<String> rows = new ArrayList<>();
     image.scan(
-        new RevisionLog.ScanVisitor() {
+        new LogScans.ScanVisitor() {
           @Override
           public boolean head(Head head) {
             return true;

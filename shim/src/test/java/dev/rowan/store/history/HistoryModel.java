@@ -10,6 +10,7 @@ import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.index.Garbage;
+import dev.rowan.store.model.HistoryExclusions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

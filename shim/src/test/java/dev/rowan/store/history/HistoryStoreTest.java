@@ -15,6 +15,8 @@ import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryExclusions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

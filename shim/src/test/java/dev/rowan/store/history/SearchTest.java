@@ -7,6 +7,7 @@ import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -50,7 +51,7 @@ class SearchTest {
     store = SmallStore.keeping(folder);
     store.compact(store.view().revision());
     while (store.garbage(1).ids().length > 0) {
-      store.prune(RevisionLog.PRUNE_ROWS_MAX);
+      store.prune(LogUpkeep.PRUNE_ROWS_MAX);
     }
     pastRows = new HistoryRows(store.log, store.state.values());
   }

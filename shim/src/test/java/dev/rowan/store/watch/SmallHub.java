@@ -1,6 +1,6 @@
 package dev.rowan.store.watch;
 
-import dev.rowan.api.access.Authenticator;
+import com.google.protobuf.ByteString;
 import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.api.rpc.WatchService;
 import dev.rowan.base.etcd.Identity;
@@ -8,11 +8,9 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.store.apply.ValueCache;
-import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.auth.SimpleTokens;
 import dev.rowan.store.commit.ChangedLog;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +21,6 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** A {@link SmallStore} with a watch hub and the Watch service, for clients in this process. */
 final class SmallHub implements AutoCloseable {
-  private static final Duration CALL_MAX = Duration.ofSeconds(30);
   private static final int MESSAGE_BYTES_MAX = 1 << 20;
 
   static final int EVENT_BYTES_MAX = 16 << 20;
@@ -54,18 +51,21 @@ final class SmallHub implements AutoCloseable {
       changes.forEach(values::add);
       hub.committed(view, changes);
     });
-    var auth = new AuthStore(new SimpleTokens(CALL_MAX, System::nanoTime, false));
-    var gate =
-        new ReadGate(store.log, store.state.index(), store.sequencer, CALL_MAX, SmallStore.host());
+    var everything =
+        new WatchRequests.Access() {
+          @Override
+          public void whenKnown(LinearizableRead check) {
+            check.run();
+          }
+
+          @Override
+          public void require(ByteString key, ByteString rangeEnd) {}
+        };
     var service =
-        new WatchService(
-            identity, new Authenticator(auth, null, store.sequencer), gate, hub, MESSAGE_BYTES_MAX);
+        WatchService.of(call -> WatchRequests.open(hub, everything, MESSAGE_BYTES_MAX, call));
     channel =
         LocalChannel.open(
-            List.of(service.definition()),
-            MESSAGE_BYTES_MAX,
-            CallTracers.none(),
-            new ForwardedCredentials());
+            List.of(service), MESSAGE_BYTES_MAX, CallTracers.none(), new ForwardedCredentials());
   }
 
   private RevisionLog failing(RevisionLog log) {

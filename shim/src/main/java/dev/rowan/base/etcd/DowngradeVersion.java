@@ -1,0 +1,37 @@
+package dev.rowan.base.etcd;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Checks the target version of a downgrade as etcd does (M-8). */
+public final class DowngradeVersion {
+  /** The cluster's version: that of the etcd whose API Rowan serves. */
+  public static final String CLUSTER = "3.7";
+
+  /** The only possible target: one minor version below. */
+  private static final String TARGET = "3.6";
+
+  private static final Pattern TWO = Pattern.compile("([0-9]{1,18})\\.([0-9]{1,18})");
+  private static final Pattern THREE =
+      Pattern.compile(TWO + "\\.[0-9]{1,18}(?:-[0-9A-Za-z.-]*)?(?:\\+[0-9A-Za-z.-]*)?");
+
+  private DowngradeVersion() {}
+
+  /**
+   * Checks a target of the form X.Y or X.Y.Z.
+   *
+   * @return the target as etcd stores it, X.Y.0
+   */
+  public static String target(String version) {
+    Matcher three = THREE.matcher(version);
+    Matcher found = three.matches() ? three : TWO.matcher(version);
+    if (!found.matches()) {
+      throw EtcdError.DOWNGRADE_FORMAT.exception();
+    }
+    String target = Long.parseLong(found.group(1)) + "." + Long.parseLong(found.group(2));
+    if (!target.equals(TARGET)) {
+      throw EtcdError.DOWNGRADE_TARGET.exception();
+    }
+    return target + ".0";
+  }
+}

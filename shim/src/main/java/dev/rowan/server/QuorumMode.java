@@ -1,0 +1,110 @@
+package dev.rowan.server;
+
+import dev.rowan.api.access.SurvivorGate;
+import dev.rowan.api.http.StartPages;
+import dev.rowan.backup.transfer.EtcdRestore;
+import dev.rowan.backup.transfer.Predecessor;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.quorum.Quorum;
+import dev.rowan.quorum.QuorumCluster;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.members.QuorumMembers;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Host;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A server that is a member of a quorum. */
+final class QuorumMode implements Mode {
+  private final ServerConfig config;
+  private final QuorumConfig member;
+  private final Supplier<List<String>> clientUrls;
+  private final Runnable removed;
+  private @Nullable QuorumCluster cluster;
+
+  /**
+   * @param removed runs if the other members remove this one
+   */
+  QuorumMode(
+      ServerConfig config,
+      QuorumConfig member,
+      Supplier<List<String>> clientUrls,
+      Runnable removed) {
+    this.config = config;
+    this.member = member;
+    this.clientUrls = clientUrls;
+    this.removed = removed;
+  }
+
+  @Override
+  public Store open(Opening opening) throws LogException, StartException {
+    Quorum quorum = join(opening);
+    quorum.whenEnded(removed, opening.host().failed());
+    cluster = new QuorumCluster(quorum, clientUrls, config.timing().requestTimeout());
+    return opening.read(quorum.log(), cluster, List.of(member.folder()));
+  }
+
+  private Quorum join(Opening opening) throws LogException, StartException {
+    // The options reject a quorum over anything but a file.
+    var endpoint = (Endpoint.Sqlite) config.endpoint();
+    boolean findsData = !config.isOn(Flag.BEGIN_EMPTY);
+    if (findsData) {
+      EtcdRestore.complete(endpoint, member);
+    }
+    opening.pages().reached(StartPages.Stage.MEMBERS);
+    try {
+      if (findsData) {
+        Predecessor.check(member, endpoint);
+      }
+      return Quorum.open(member, endpoint.file(), opening.stopAsked());
+    } catch (LogException.Corrupt e) {
+      Predecessor.checkNotKines(endpoint, e);
+      throw Predecessor.explain(Quorum.damaged(member, e), member, endpoint);
+    } catch (StartException e) {
+      throw Predecessor.explain(e, member, endpoint);
+    }
+  }
+
+  private QuorumMembers members() {
+    return Objects.requireNonNull(cluster).members();
+  }
+
+  @Override
+  public BindableService clusterService(Store store) {
+    return members().clusterService(store.identity(), store::whenCurrent);
+  }
+
+  @Override
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    return members().guard(service);
+  }
+
+  @Override
+  public SurvivorGate survivorGate(Store store, Host host) {
+    return new SurvivorGate(
+        store::whenCurrent,
+        members()::leaderless,
+        config.timing().electionTimeout(),
+        store.threads().timer,
+        host.loop());
+  }
+
+  @Override
+  public CompletableFuture<Void> announced() {
+    return members().published();
+  }
+
+  @Override
+  public void handOver() throws InterruptedException {
+    Objects.requireNonNull(cluster).handOver();
+  }
+}

@@ -1,0 +1,44 @@
+package dev.rowan.store;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.maintenance.KvHasher;
+import dev.rowan.store.model.KvHash;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Computes HashKV of a log that an import fills, without opening a store. Not thread safe. */
+public final class ImportHash implements LogScans.ScanVisitor {
+  private final KeyIndex index = new KeyIndex();
+  private KvHasher.@Nullable Scan scan;
+
+  /** Notes a row that was written. */
+  public void add(LogRow row) {
+    index.load(
+        row.key().toByteArray(), row.id(), row.createRevision(), row.version(), row.leaseId());
+  }
+
+  /** Notes the head that was written. A scan of the log must follow. */
+  public void finish(Head head) {
+    index.publish(head.revision(), head.compactRevision(), head.position());
+    scan = KvHasher.scan(index.view(), head.revision());
+  }
+
+  @Override
+  public boolean head(Head head) {
+    return Objects.requireNonNull(scan).head(head);
+  }
+
+  @Override
+  public void row(LogRow row) {
+    Objects.requireNonNull(scan).row(row);
+  }
+
+  /** Empty if the scan lacked rows. */
+  public Optional<KvHash> hash() {
+    return Objects.requireNonNull(scan).hash();
+  }
+}

@@ -1,0 +1,182 @@
+package dev.rowan.store;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
+import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.ResponseRows;
+import dev.rowan.store.apply.Selection;
+import dev.rowan.store.host.Readers;
+import dev.rowan.store.index.KeyIndexView;
+import io.grpc.stub.ServerCallStreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One RangeStream call. It sends a range in chunks, each one when the client has room for it. All
+ * chunks show the revision that was current at the first one (KV-23).
+ *
+ * <p>A reader's thread makes one chunk at a time. Any thread may call {@link #resume}.
+ */
+final class RangeStream {
+  /**
+   * Keys of the first chunk. The number doubles or halves until chunks have the wanted size
+   * (KV-21).
+   */
+  private static final int FIRST_CHUNK_KEYS = 10;
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  private final KvReads reads;
+  private final RangeRequest request;
+  private final int chunkBytesWanted;
+  private final ServerCallStreamObserver<RangeStreamResponse> call;
+
+  private @Nullable ReadPermit permit;
+  private long headerRevision;
+  private long revision;
+  private ByteString nextKey;
+  private long left;
+  private long total = -1;
+  private int chunkKeys = FIRST_CHUNK_KEYS;
+  private boolean running;
+  private boolean done;
+
+  RangeStream(
+      KvReads reads,
+      RangeRequest request,
+      int chunkBytesWanted,
+      ServerCallStreamObserver<RangeStreamResponse> call) {
+    this.reads = reads;
+    this.request = request;
+    this.chunkBytesWanted = chunkBytesWanted;
+    this.call = call;
+    this.nextKey = request.getKey();
+    this.left = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
+  }
+
+  /** Begins, once the read is linearizable and permitted. */
+  void start(ReadPermit permit) {
+    synchronized (this) {
+      this.permit = permit;
+      headerRevision = reads.index().view().revision();
+      revision = request.getRevision() > 0 ? request.getRevision() : headerRevision;
+    }
+    resume();
+  }
+
+  /** Continues when the client has room, unless a chunk is being made already. */
+  void resume() {
+    synchronized (this) {
+      if (permit == null || running || done || !call.isReady()) {
+        return;
+      }
+      running = true;
+    }
+    try {
+      reads.readers().runPiece(_ -> sendWhileReady(), new FailureOnly());
+    } catch (EtcdException rejection) {
+      end();
+      call.onError(rejection);
+    }
+  }
+
+  private synchronized void end() {
+    running = false;
+    done = true;
+  }
+
+  private void sendWhileReady() throws LogException {
+    while (!done && !call.isCancelled()) {
+      sendChunk();
+      synchronized (this) {
+        if (!done && !call.isReady()) {
+          running = false;
+          return;
+        }
+      }
+    }
+  }
+
+  /** Ends the stream with an error. */
+  private final class FailureOnly implements Readers.Reply<RangeStreamResponse> {
+    @Override
+    public void onNext(RangeStreamResponse response) {
+      throw new IllegalStateException("chunks go to the call");
+    }
+
+    @Override
+    public void onError(Throwable t) {
+      end();
+      call.onError(t);
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  private void sendChunk() throws LogException {
+    KeyIndexView now = reads.index().view();
+    Selection selection = Selection.of(chunkRequest(), now, now.revision(), now.compactRevision());
+    @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
+    long bytesMax = rows.length > 1 ? ResponseRows.PIECE_BYTES : Long.MAX_VALUE;
+    if (!reads.values().read(selection.ids(), rows, bytesMax)) {
+      // Large values follow small ones. The next attempt takes fewer.
+      chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
+      return;
+    }
+    RangeResponse.Builder chunk = selection.answer(rows);
+    if (total < 0) {
+      total = chunk.getCount();
+    }
+    boolean last = request.getCountOnly() || !chunk.getMore() || chunk.getKvsCount() >= left;
+    advance(chunk);
+    RangeResponse.Builder message = RangeResponse.newBuilder().addAllKvs(chunk.getKvsList());
+    if (last) {
+      message
+          .setHeader(reads.identity().header(headerRevision))
+          .setCount(total)
+          .setMore(!request.getCountOnly() && chunk.getMore());
+    }
+    if (permit != null) {
+      permit.confirm();
+    }
+    call.onNext(RangeStreamResponse.newBuilder().setRangeResponse(message).build());
+    if (last) {
+      end();
+      call.onCompleted();
+    }
+  }
+
+  private RangeRequest chunkRequest() {
+    return request.toBuilder()
+        .setKey(nextKey)
+        .setRevision(revision)
+        .setLimit(Math.min(left, chunkKeys))
+        .setSortTarget(SortTarget.KEY)
+        .build();
+  }
+
+  private void advance(RangeResponse.Builder chunk) {
+    int keys = chunk.getKvsCount();
+    if (keys == 0) {
+      return;
+    }
+    left -= keys;
+    nextKey = chunk.getKvs(keys - 1).getKey().concat(ZERO);
+    nextKey = UnsafeByteOperations.unsafeWrap(nextKey.toByteArray());
+    long bytes = 0;
+    for (KeyValue kv : chunk.getKvsList()) {
+      bytes += kv.getSerializedSize();
+    }
+    if (bytes < chunkBytesWanted) {
+      chunkKeys *= 2;
+    } else if (bytes > 4L * chunkBytesWanted) {
+      chunkKeys = Math.max(1, chunkKeys / 2);
+    }
+  }
+}

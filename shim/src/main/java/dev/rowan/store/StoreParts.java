@@ -1,0 +1,347 @@
+package dev.rowan.store;
+
+import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Version;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
+import dev.rowan.store.apply.Change;
+import dev.rowan.store.apply.CommitListener;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.commit.LeaseExpiry;
+import dev.rowan.store.commit.LogPoller;
+import dev.rowan.store.commit.ReadGate;
+import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.compaction.AutoCompaction;
+import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.history.HistoryExpiry;
+import dev.rowan.store.history.HistoryStore;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.PacedJob;
+import dev.rowan.store.host.Threads;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.maintenance.CompactionHashes;
+import dev.rowan.store.maintenance.Defragmenter;
+import dev.rowan.store.maintenance.HashCalls;
+import dev.rowan.store.maintenance.LongTasks;
+import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.maintenance.StoreSize;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.resources.ResourceSizes;
+import dev.rowan.store.resources.ResourceWrites;
+import dev.rowan.store.resources.Resources;
+import dev.rowan.store.watch.WatchHub;
+import dev.rowan.store.watch.WatchedStore;
+import dev.rowan.telemetry.metrics.Registrar;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the parts of a {@link Store}, starts them and stops them. Used by one thread. */
+final class StoreParts {
+  private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+
+  /** Time for the answers of calls that are aborted at a stop. */
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
+
+  /** Shortest time between two measurements of the store's size. */
+  private static final Duration SIZE_PERIOD = Duration.ofSeconds(1);
+
+  final RevisionLog log;
+  final StoreState state;
+  final Threads threads;
+  final Cluster.Role role;
+  final Sequencer sequencer;
+  final WatchHub hub;
+  final Pruner pruner;
+  final StoreSize size;
+  final Quota quota;
+  final HashCalls hashes;
+  final Defragmenter defragmenter;
+  final HistoryStore history;
+  final Resources resources;
+
+  /** Null unless other instances append to the log too. */
+  final @Nullable Sharing sharing;
+
+  private final StoreConfig config;
+  private final Host host;
+  private final Cluster cluster;
+  private final CompactionHashes compactionHashes;
+
+  /** The parts that find the writes of other instances. */
+  record Sharing(ReadGate gate, LogPoller poller) {}
+
+  private static StoreState read(RevisionLog log, StoreConfig config, Host host)
+      throws LogException {
+    long started = System.nanoTime();
+    var tokens =
+        new SimpleTokens(config.simpleTokenTtl(), System::nanoTime, log instanceof SharedLog);
+    var values = new ValueCache(log, host.memory());
+    StoreState state =
+        StoreState.load(log, values, new AuthStore(tokens), System::nanoTime, config.leaseGrace());
+    LOG.atInfo()
+        .addKeyValue("revision", state.head().revision())
+        .addKeyValue("compactRevision", state.head().compactRevision())
+        .addKeyValue("millis", (System.nanoTime() - started) / 1_000_000)
+        .log("read the log");
+    return state;
+  }
+
+  StoreParts(RevisionLog log, StoreConfig config, Host host, Cluster cluster) throws LogException {
+    this.log = log;
+    this.config = config;
+    this.host = host;
+    this.cluster = cluster;
+    HistoryConfig kept = config.history();
+    History pruned = kept == null ? null : log.keepHistory(kept.keys().excluded());
+    cluster.join(log);
+    state = read(log, config, host);
+    size = new StoreSize(log);
+    KeyIndex index = state.index();
+    Duration timeout = config.requestTimeout();
+    threads = new Threads(host);
+    role =
+        cluster.role(
+            state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
+    Identity identity = role.identity();
+    sequencer = new Sequencer(log, state, identity, timeout, host);
+    if (pruned != null) {
+      sequencer.keepIn(pruned);
+    }
+    sharing =
+        log instanceof SharedLog shared
+            ? new Sharing(
+                new ReadGate(shared, index, sequencer, timeout, host),
+                new LogPoller(shared, index, sequencer, host))
+            : null;
+    // Events get half the memory of other responses, because encoding copies their values.
+    long eventBytes = host.memory().responseBytes() / 2;
+    var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
+    hub = new WatchHub(watched, threads.readers, config.progressInterval(), host);
+    var longTasks = new LongTasks(threads.readers);
+    compactionHashes =
+        new CompactionHashes(
+            log, state.head().compactRevision(), size, longTasks, this::resumePruning);
+    pruner =
+        new Pruner(
+            index,
+            sequencer,
+            threads.timer,
+            config.compaction().stepRowsMax(),
+            config.compaction().stepPause(),
+            cluster::pruneDelay,
+            compactionHashes::hashedTo,
+            kept == null ? null : kept.keys()::keeps);
+    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
+    hashes =
+        new HashCalls(identity, index, log, compactionHashes, longTasks, threads.timer, timeout);
+    defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
+    history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
+    resources =
+        new Resources(
+            new ResourceSizes(log, index, threads.history, threads.timer), new ResourceWrites());
+  }
+
+  void start() {
+    state.publishTo(new Listener());
+    registerMetrics();
+    cluster.start(sequencer, threads, host.metrics());
+    sequencer.start();
+    if (sharing != null) {
+      sharing.gate.start();
+      sharing.poller.start();
+      threads.deadlines.add(sharing.gate::rejectLate);
+    }
+    hub.start();
+    resources.start(threads);
+    threads.deadlines.add(sequencer::rejectLate);
+
+    threads.repeat(Deadlines.PRECISION, () -> threads.deadlines.check(System.nanoTime()));
+    startExpiry();
+    startCompaction();
+  }
+
+  private void registerMetrics() {
+    Registrar register = host.metrics().register();
+    state.register(register);
+    sequencer.register(register);
+    hub.register(register);
+    size.register(register);
+    role.leadership().register(host.metrics());
+    register.gauge(
+        "Quota of the database; -1 for none.", quota::bytes, "etcd_server_quota_backend_bytes");
+    register.info(
+        "etcd_server_id", "Member ID.", "server_id", Long.toHexString(role.identity().memberId()));
+    register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);
+    String minor = Version.ETCD.substring(0, Version.ETCD.lastIndexOf('.'));
+    register.info(
+        "etcd_cluster_version",
+        "Version of etcd's API, without the patch.",
+        "cluster_version",
+        minor);
+  }
+
+  /**
+   * Expires leases, tokens and the history, and measures the store. Each is tried again if it
+   * fails.
+   */
+  private void startExpiry() {
+    var leases =
+        new LeaseExpiry(
+            role.leadership(),
+            role.elected() ? role.identity()::term : null,
+            this::submitInBackground);
+    PacedJob measure = threads.onReader(size::measure);
+    long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
+    var ticks = new AtomicLong();
+    // One task for all three wakes an idle store least often.
+    threads.every(
+        LeaseExpiry.PERIOD,
+        () -> {
+          leases.expire(state.leases() > 0);
+          if (ticks.incrementAndGet() % everyNth == 0) {
+            expireTokens();
+            if (size.isDue()) {
+              measure.start();
+            }
+          }
+        });
+    var expiry =
+        new HistoryExpiry(
+            log,
+            config.history(),
+            sequencer,
+            cluster::expiresHistory,
+            threads.history,
+            threads.timer);
+    expiry.check(); // the disk may be nearly full
+    threads.every(HistoryExpiry.PERIOD, expiry::check);
+    host.metrics()
+        .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
+  }
+
+  /** Deletes expired simple tokens. They are rejected as soon as they expire. */
+  private void expireTokens() {
+    if (!state.meta().auth().tokens().ended().isEmpty()) {
+      submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
+    }
+  }
+
+  private void startCompaction() {
+    pruner.compacted();
+    AutoCompaction.of(
+            config.compaction().retention(),
+            () -> state.index().view().revision(),
+            System::nanoTime,
+            role.leadership()::leads,
+            (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
+        .ifPresent(auto -> threads.every(auto.period(), auto::step));
+  }
+
+  /** Prunes the rows that a hash still needed. */
+  private void resumePruning() {
+    pruner.compacted();
+  }
+
+  private void submitInBackground(Command<?> command) {
+    var _ =
+        sequencer
+            .submit(command)
+            .whenComplete((_, rejection) -> {
+              if (rejection != null) {
+                LOG.debug("a background command was refused; it is tried again", rejection);
+              }
+            });
+  }
+
+  /** Passes on what the sequencer publishes. */
+  private final class Listener implements CommitListener {
+    @Override
+    public void committed(KeyIndexView view, List<Change> changes) {
+      count(changes);
+      hub.committed(view, changes);
+      size.committed(changes);
+      resources.committed(changes);
+      compactionHashes.committed(view);
+      pruner.compacted();
+    }
+
+    @Override
+    public void reloaded(KeyIndexView view) {
+      hub.reloaded(view);
+      compactionHashes.reloaded(view);
+    }
+
+    private void count(List<Change> changes) {
+      int puts = 0;
+      long putBytes = 0;
+      for (Change change : changes) {
+        if (!change.deletion()) {
+          puts++;
+          putBytes += change.kv().getKey().size() + change.kv().getValue().size();
+        }
+      }
+      host.metrics().published(puts, changes.size() - puts, putBytes);
+    }
+  }
+
+  void endStreams(Duration grace) {
+    hub.close();
+    var _ =
+        threads.timer.schedule(
+            this::abortCalls, grace.minus(ANSWER_MAX).toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void abortCalls() {
+    var _ = threads.deadlines.check(System.nanoTime() + config.requestTimeout().toNanos());
+    log.interrupt();
+  }
+
+  void close() {
+    threads.timer.shutdownNow();
+    log.interrupt();
+    hub.close();
+    if (sharing != null) {
+      sharing.gate.close();
+      sharing.poller.close();
+    }
+    sequencer.close();
+    if (sequencer.stopped()) {
+      leave();
+    }
+    threads.close();
+    if (sequencer.stopped()) {
+      log.close();
+    } else {
+      LOG.warn("stopped without waiting for the database, which is still working");
+    }
+  }
+
+  /** Leaves the cluster if the database answers soon. Otherwise the others notice the stop. */
+  private void leave() {
+    try {
+      threads.readers.submit(cluster::leave).get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
+      LOG.debug("the others will find this instance gone", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

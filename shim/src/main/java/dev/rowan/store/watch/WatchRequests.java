@@ -1,0 +1,151 @@
+package dev.rowan.store.watch;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest.FilterType;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.store.request.WatchFrame;
+import dev.rowan.store.watch.Watcher.WatchOptions;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The requests of one stream. Each is accepted after the hub has carried out the one before. */
+public final class WatchRequests implements StreamObserver<WatchRequest> {
+  /** Bytes that may wait in a stream that has room for more. gRPC's default is 32 KiB. */
+  private static final int STREAM_BYTES_MAX = 512 << 10;
+
+  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
+
+  private final WatchHub hub;
+  private final WatchStream stream;
+  private final Access access;
+
+  /** What the client of a stream may watch. It is checked once, when a watcher is created. */
+  public interface Access {
+    /** Runs a check once this instance knows the current permissions. */
+    void whenKnown(LinearizableRead check);
+
+    /** Throws the rejection unless the client may read a range. */
+    void require(ByteString key, ByteString rangeEnd);
+  }
+
+  private WatchRequests(WatchHub hub, WatchStream stream, Access access) {
+    this.hub = hub;
+    this.stream = stream;
+    this.access = access;
+  }
+
+  /** Opens a stream. */
+  public static StreamObserver<WatchRequest> open(
+      WatchHub hub, Access access, int fragmentBytes, StreamObserver<WatchFrame> responses) {
+    ServerCallStreamObserver<WatchFrame> call = (ServerCallStreamObserver<WatchFrame>) responses;
+    WatchStream stream = new WatchStream(call, fragmentBytes);
+    call.disableAutoRequest();
+    call.setOnReadyThreshold(STREAM_BYTES_MAX);
+    call.setOnReadyHandler(() -> hub.execute(streams -> streams.ready(stream)));
+    call.setOnCancelHandler(() -> hub.execute(streams -> streams.closed(stream)));
+    hub.execute(streams -> streams.opened(stream));
+    return new WatchRequests(hub, stream, access);
+  }
+
+  @Override
+  public void onNext(WatchRequest request) {
+    Runnable accept = () -> execute(streams -> handle(streams, request));
+    if (request.hasCreateRequest()) {
+      access.whenKnown(LinearizableRead.of(accept, this::reject));
+    } else {
+      accept.run();
+    }
+  }
+
+  private void reject(EtcdException rejection) {
+    execute(streams -> rejectWatcher(streams.currentRevision(), rejection.error().goText()));
+  }
+
+  /** A cancelled call has a handler of its own. */
+  @Override
+  public void onError(Throwable t) {}
+
+  /** Watchers outlive the client's last request (W-1). */
+  @Override
+  public void onCompleted() {}
+
+  private void execute(Consumer<WatchStreams> step) {
+    hub.execute(streams -> {
+      try {
+        step.accept(streams);
+      } finally {
+        stream.acceptNext();
+      }
+    });
+  }
+
+  private void handle(WatchStreams streams, WatchRequest request) {
+    switch (request.getRequestUnionCase()) {
+      case CREATE_REQUEST -> create(streams, request.getCreateRequest());
+      case CANCEL_REQUEST -> streams.cancel(stream, request.getCancelRequest().getWatchId());
+      case PROGRESS_REQUEST -> streams.requestProgress(stream);
+      case REQUESTUNION_NOT_SET -> {}
+    }
+  }
+
+  private void create(WatchStreams streams, WatchCreateRequest request) {
+    long current = streams.currentRevision();
+    ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
+    KeyRange range = KeyRange.of(key, request.getRangeEnd());
+    if (request.getStartRevision() < 0) {
+      rejectWatcher(current, EtcdError.COMPACTED.text());
+      return;
+    }
+    try {
+      access.require(key, request.getRangeEnd());
+    } catch (EtcdException rejection) {
+      rejectWatcher(current, rejection.error().goText());
+      return;
+    }
+    if (range.empty()) {
+      rejectWatcher(current, "mvcc: watcher range is empty");
+      return;
+    }
+    long id = stream.idFor(request.getWatchId());
+    if (stream.watcher(id) != null) {
+      rejectWatcher(current, "mvcc: duplicate watch ID provided on the WatchStream");
+      return;
+    }
+    long start = request.getStartRevision() == 0 ? current + 1 : request.getStartRevision();
+    stream.send(created(current, id).build());
+    streams.add(new Watcher(stream, id, range, options(request), start));
+  }
+
+  private void rejectWatcher(long currentRevision, String reason) {
+    stream.send(
+        created(currentRevision, WatchStream.NO_WATCHER)
+            .setCanceled(true)
+            .setCancelReason(reason)
+            .build());
+  }
+
+  private WatchResponse.Builder created(long currentRevision, long watchId) {
+    return WatchResponse.newBuilder()
+        .setHeader(hub.header(currentRevision))
+        .setWatchId(watchId)
+        .setCreated(true);
+  }
+
+  private static WatchOptions options(WatchCreateRequest request) {
+    List<FilterType> filters = request.getFiltersList();
+    return new WatchOptions(
+        !filters.contains(FilterType.NOPUT),
+        !filters.contains(FilterType.NODELETE),
+        request.getPrevKv(),
+        request.getProgressNotify(),
+        request.getFragment());
+  }
+}

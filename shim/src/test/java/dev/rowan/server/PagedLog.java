@@ -1,0 +1,146 @@
+package dev.rowan.server;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.BareRow;
+import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans.ScanVisitor;
+import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.SharedLog;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One instance's access to a log that several share within this process. It learns of what others
+ * append when something asks for it, never by looking now and then; and reads it in pages as small
+ * and as late as a test likes.
+ */
+final class PagedLog implements SharedLog {
+  private final RevisionLog log;
+
+  /** Rows of a page at most. */
+  volatile int pageRows = Integer.MAX_VALUE;
+
+  /** What each page takes one of, if set. */
+  volatile @Nullable Semaphore pages;
+
+  PagedLog(RevisionLog log) {
+    this.log = log;
+  }
+
+  @Override
+  public boolean local() {
+    return false;
+  }
+
+  @Override
+  public Head head() throws LogException {
+    if (Thread.currentThread().getName().startsWith("rowan-poller")) {
+      throw new LogException.Unavailable(
+          "nobody looks now and then", new IOException("by this test"));
+    }
+    return log.head();
+  }
+
+  @Override
+  public Head load(LoadVisitor visitor) throws LogException {
+    return log.load(visitor);
+  }
+
+  @Override
+  public Filling fill() throws LogException {
+    return log.fill();
+  }
+
+  @Override
+  public Changes changesSince(Head known, int rowsMax) throws LogException {
+    Semaphore leave = pages;
+    if (leave != null) {
+      leave.acquireUninterruptibly();
+    }
+    return log.changesSince(known, Math.min(rowsMax, pageRows));
+  }
+
+  @Override
+  public void append(Batch batch) throws LogException {
+    synchronized (log) {
+      log.append(batch);
+    }
+  }
+
+  @Override
+  public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
+    return log.rows(ids, bytesMax);
+  }
+
+  @Override
+  public List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
+    return log.bareRows(ids);
+  }
+
+  @Override
+  public void scan(long throughId, ScanVisitor visitor) throws LogException {
+    log.scan(throughId, visitor);
+  }
+
+  @Override
+  public void interrupt() {}
+
+  @Override
+  public long awaitAppend(Duration atMost) throws InterruptedException {
+    boolean told = new Semaphore(0).tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    return told ? 1 : NO_NOTIFICATION;
+  }
+
+  @Override
+  public void prune(long[] ids) throws LogException {
+    synchronized (log) {
+      log.prune(ids);
+    }
+  }
+
+  @Override
+  public History keepHistory(List<ByteString> excluded) throws LogException {
+    synchronized (log) {
+      return log.keepHistory(excluded);
+    }
+  }
+
+  @Override
+  public @Nullable History history() {
+    return log.history();
+  }
+
+  @Override
+  public boolean idle() throws LogException {
+    synchronized (log) {
+      return log.idle();
+    }
+  }
+
+  @Override
+  public boolean defragment() throws LogException {
+    synchronized (log) {
+      return log.defragment();
+    }
+  }
+
+  @Override
+  public LogSize size() throws LogException {
+    return log.size();
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,17 @@
+package dev.rowan.store;
+
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.commit.Sequencer;
+
+/** Shows tests of other packages what a store keeps to itself. */
+public final class StoreInternals {
+  private StoreInternals() {}
+
+  public static Sequencer sequencer(Store store) {
+    return store.parts.sequencer;
+  }
+
+  public static StoreState state(Store store) {
+    return store.parts.state;
+  }
+}

@@ -1,0 +1,123 @@
+package dev.rowan.store.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.dialects.LogException;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.Test;
+
+final class ReadersTest {
+  private final Queue<Runnable> queue = new ArrayDeque<>();
+  private final Answers answers = new Answers();
+
+  @Test
+  void readAnswersOnce() {
+    Readers readers = new Readers(queue::add, Duration.ZERO);
+    readers.run(reply -> answer(reply, "v"), answers);
+    queue.remove().run();
+    readers.rejectLate(System.nanoTime());
+
+    assertThat(answers.seen).containsExactly("v", "completed");
+  }
+
+  @Test
+  void readThatWaitsForTooLongIsRejectedAndItsAnswerDropped() {
+    Readers readers = new Readers(queue::add, Duration.ZERO);
+    readers.run(reply -> answer(reply, "v"), answers);
+    readers.rejectLate(System.nanoTime());
+    readers.rejectLate(System.nanoTime());
+    queue.remove().run();
+
+    assertThat(answers.seen).containsExactly(EtcdError.TIMED_OUT);
+  }
+
+  @Test
+  void readHasItsTime() {
+    Readers readers = new Readers(queue::add, Duration.ofDays(1));
+    readers.run(reply -> answer(reply, "v"), answers);
+    readers.rejectLate(System.nanoTime());
+
+    assertThat(answers.seen).isEmpty();
+  }
+
+  @Test
+  void readThatMakesProgressHasItsTimeAgain() {
+    Duration timeout = Duration.ofHours(1);
+    Readers readers = new Readers(queue::add, timeout);
+    readers.run(
+        reply -> {
+          long late = System.nanoTime() + timeout.toNanos();
+          reply.progress();
+          readers.rejectLate(late);
+          answer(reply, "v");
+        },
+        answers);
+    queue.remove().run();
+
+    assertThat(answers.seen).containsExactly("v", "completed");
+  }
+
+  @Test
+  void failureOfTheDatabaseIsAnswered() {
+    Readers readers = new Readers(queue::add, Duration.ofDays(1));
+    readers.run(
+        _ -> {
+          throw new LogException.Unavailable("gone", new IllegalStateException());
+        },
+        answers);
+    queue.remove().run();
+
+    assertThat(answers.seen).containsExactly(EtcdError.TIMED_OUT);
+  }
+
+  @Test
+  void readForWhichThereIsNoRoomIsRejected() {
+    Readers readers =
+        new Readers(
+            _ -> {
+              throw new RejectedExecutionException();
+            },
+            Duration.ZERO);
+
+    assertThatThrownBy(() -> readers.run(reply -> answer(reply, "v"), answers))
+        .isInstanceOfSatisfying(
+            EtcdException.class,
+            rejection -> assertThat(rejection.error()).isEqualTo(EtcdError.TOO_MANY_REQUESTS));
+    readers.rejectLate(System.nanoTime());
+    assertThat(answers.seen).isEmpty();
+  }
+
+  private static void answer(StreamObserver<String> reply, String value) {
+    reply.onNext(value);
+    reply.onCompleted();
+  }
+
+  /** Keeps what a client would get, in order. */
+  private static final class Answers implements StreamObserver<String> {
+    final List<Object> seen = new ArrayList<>();
+
+    @Override
+    public void onNext(String value) {
+      seen.add(value);
+    }
+
+    @Override
+    public void onError(Throwable t) {
+      seen.add(((EtcdException) t).error());
+    }
+
+    @Override
+    public void onCompleted() {
+      seen.add("completed");
+    }
+  }
+}
