@@ -9,15 +9,12 @@ import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.UsageException;
-import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /** The command line of {@code rowan backup}, and the flags of all commands that read an archive. */
 final class ArchiveOptions {
-  private static final String COMMAND = "backup";
 
   /** The server's flags that say how to reach and decrypt an archive. */
   private static final Set<Flag> ACCESS =
@@ -27,15 +24,7 @@ final class ArchiveOptions {
           Flag.BACKUP_S3_CA_FILE,
           Flag.BACKUP_S3_PATH_STYLE);
 
-  static final String ACCESS_HELP =
-      """
-        --backup-key-file <path>
-            Keys of an encrypted archive.
-        --backup-s3-endpoint <URL>, --backup-s3-ca-file <path>, --backup-s3-path-style
-            How to reach an archive's S3 server, as for the server. Their variables count too.
-      """;
-
-  private static final String HELP =
+  static final String HELP =
       """
       Usage: rowan backup list [URL] [flags]
              rowan backup verify [URL] [flags]
@@ -48,37 +37,17 @@ final class ArchiveOptions {
         verify
             Downloads each generation into the temporary folder, and checks all its objects. Ends
             with status 1 if one is missing or damaged.
-
-      """
-          + ACCESS_HELP
-          + """
-            --help
-                Print this help and exit.
-          """;
+      """;
 
   private ArchiveOptions() {}
 
-  /** Adds the flags of an archive to those of a command. */
-  static Set<Flag> withAccess(Set<Flag> flags) {
-    Set<Flag> all = EnumSet.copyOf(ACCESS);
-    all.addAll(flags);
-    return all;
-  }
-
-  /** Parses the arguments after {@link #COMMAND}. */
-  static Invocation parse(List<String> args, Map<String, String> env) throws UsageException {
+  static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
     Set<Flag> named = Set.of(Flag.BACKUP_URL);
-    Arguments given =
-        Arguments.read(args, new CommandFlags(COMMAND, withAccess(named), Set.of(), Set.of()));
-    if (given.isOn(CommandFlags.HELP)) {
-      return new Invocation.Print(HELP);
-    }
     String action = given.others().isEmpty() ? "" : given.others().getFirst();
     if (!action.equals("list") && !action.equals("verify")) {
       throw new UsageException("backup needs list or verify, such as: rowan backup list URL");
     }
-    CommandFlags.rejectMore(
-        COMMAND, given, given.flags().containsKey(Flag.BACKUP_URL.key()) ? 1 : 2);
+    Subcommand.BACKUP.rejectMore(given, given.flags().containsKey(Flag.BACKUP_URL.key()) ? 1 : 2);
     FlagValue url =
         given.others().size() == 2
             ? url(given.others().getLast())

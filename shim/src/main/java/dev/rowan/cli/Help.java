@@ -1,6 +1,7 @@
 package dev.rowan.cli;
 
 import dev.rowan.server.config.Flag;
+import java.util.List;
 
 /** Makes the texts of {@code rowan help}. */
 final class Help {
@@ -51,14 +52,38 @@ final class Help {
   }
 
   private static void append(StringBuilder text, Flag flag) {
-    text.append("  ").append(flag.dashed());
-    if (!flag.type.placeholder.isEmpty()) {
-      text.append(" <").append(flag.type.placeholder).append('>');
-    }
-    text.append("\n      ").append(flag.help);
+    text.append("  --").append(usage(flag)).append("\n      ").append(flag.help);
     if (!flag.fallback.isEmpty() && flag != Flag.HELP && flag != Flag.VERSION) {
       text.append(" Default: ").append(flag.fallback).append('.');
     }
     text.append('\n');
+  }
+
+  static String usage(Flag flag) {
+    return flag.key() + (flag.type.placeholder.isEmpty() ? "" : " <" + flag.type.placeholder + ">");
+  }
+
+  static String command(String description, List<CommandFlag> flags) {
+    var text = new StringBuilder(description).append('\n');
+    flags.forEach(flag -> text.append("  --%s\n      %s\n".formatted(flag.usage, flag.help)));
+    if (flags.contains(CommandFlag.AT) || flags.contains(CommandFlag.SINCE)) {
+      text.append(
+          """
+
+          Times are like "2026-12-18 03:10" in the local zone, 2026-12-18T03:10:00Z, yesterday, "2h ago",
+          or a revision.
+          """);
+    }
+    if (flags.contains(CommandFlag.ENDPOINTS)) {
+      text.append(
+          "\netcdctl's variables count too. ETCDCTL_USER keeps --user off the command line.\n");
+    }
+    if (flags.contains(CommandFlag.NAME)) {
+      text.append("\nWithout flags for the store, the server's variables count (ETCD_DATA_DIR).\n");
+    }
+    if (flags.contains(CommandFlag.BACKUP_KEY_FILE)) {
+      text.append("\nThe server's variables for the archive's keys and S3 server count too.\n");
+    }
+    return text.toString();
   }
 }

@@ -11,39 +11,22 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The flags and variables by which etcdctl finds its servers. */
 final class RemoteOptions {
-  private static final String ENDPOINTS = "endpoints";
-  private static final String CACERT = "cacert";
-  private static final String CERT = "cert";
-  private static final String KEY = "key";
-  private static final String USER = "user";
-  private static final String PASSWORD = "password";
 
-  static final Set<String> FLAGS = Set.of(ENDPOINTS, CACERT, CERT, KEY, USER, PASSWORD);
+  static final List<CommandFlag> FLAGS =
+      List.of(
+          CommandFlag.ENDPOINTS,
+          CommandFlag.CACERT,
+          CommandFlag.CERT,
+          CommandFlag.KEY,
+          CommandFlag.USER,
+          CommandFlag.PASSWORD);
 
-  static final String HELP =
-      """
-      Rowan queries the server at http://127.0.0.1:2379, or:
-        --endpoints <URL,...>
-            URLs of the store's servers, of which one has to answer.
-        --cacert <path>
-            CA certificates that verify the servers. Default: Java's.
-        --cert <path>, --key <path>
-            Client certificate and key.
-        --user <name:password>
-            User of the servers. ETCDCTL_USER keeps it off the command line.
-      The variables of etcdctl count too: ETCDCTL_ENDPOINTS, ETCDCTL_CACERT and so on.
-      """;
-
-  private static final String PREFIX = "ETCDCTL_";
   private static final String LOCAL = "http://127.0.0.1:2379";
 
   private final Arguments given;
@@ -61,20 +44,20 @@ final class RemoteOptions {
 
   /** The flags that a later command needs to reach the same servers. They hold no password. */
   static List<String> flags(Arguments given) {
-    return Stream.of(ENDPOINTS, CACERT, CERT, KEY)
-        .filter(given.flags()::containsKey)
-        .map(flag -> "--" + flag + "=" + Objects.requireNonNull(given.flags().get(flag)).text())
+    return Stream.of(CommandFlag.ENDPOINTS, CommandFlag.CACERT, CommandFlag.CERT, CommandFlag.KEY)
+        .filter(flag -> flag.isIn(given))
+        .map(flag -> flag + "=" + flag.text(given))
         .toList();
   }
 
   private List<LiveSource> servers() throws UsageException {
-    Path caCert = path(CACERT);
-    Path cert = path(CERT);
-    Path key = path(KEY);
+    Path caCert = path(CommandFlag.CACERT);
+    Path cert = path(CommandFlag.CERT);
+    Path key = path(CommandFlag.KEY);
     if ((cert == null) != (key == null)) {
       throw new UsageException("--cert and --key must be used together");
     }
-    String endpoints = text(ENDPOINTS);
+    String endpoints = text(CommandFlag.ENDPOINTS);
     boolean secure = caCert != null || cert != null;
     List<LiveSource> servers = new ArrayList<>();
     for (String endpoint : (endpoints == null ? LOCAL : endpoints).split(",", -1)) {
@@ -106,8 +89,8 @@ final class RemoteOptions {
 
   /** A user with a password, as one text or two. */
   private @Nullable String user() throws UsageException {
-    String user = text(USER);
-    String password = text(PASSWORD);
+    String user = text(CommandFlag.USER);
+    String password = text(CommandFlag.PASSWORD);
     if (user == null && password != null) {
       throw new UsageException("--password needs --user");
     }
@@ -117,15 +100,15 @@ final class RemoteOptions {
     return password == null ? user : user + ":" + password;
   }
 
-  private @Nullable Path path(String flag) throws UsageException {
+  private @Nullable Path path(CommandFlag flag) throws UsageException {
     String text = text(flag);
-    return text == null ? null : FlagValue.path("--" + flag, text);
+    return text == null ? null : FlagValue.path(flag.toString(), text);
   }
 
   /** A flag, or else its variable; null if both are missing or empty. */
-  private @Nullable String text(String flag) {
-    FlagValue value = given.flags().get(flag);
-    String text = value == null ? env.get(PREFIX + flag.toUpperCase(Locale.ROOT)) : value.text();
+  private @Nullable String text(CommandFlag flag) {
+    FlagValue value = flag.value(given);
+    String text = value == null ? env.get("ETCDCTL_" + flag.name()) : value.text();
     return text == null || text.isEmpty() ? null : text;
   }
 }

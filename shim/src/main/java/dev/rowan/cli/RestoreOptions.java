@@ -23,18 +23,8 @@ import java.util.Set;
  * store.
  */
 final class RestoreOptions {
-  private static final String COMMAND = "restore";
 
-  /** The name of etcd's own flag, and of etcdutl's. */
-  static final String WAL_DIR = "wal-dir";
-
-  private static final String SKIP_HASH_CHECK = "skip-hash-check";
-
-  private static final String AT = "at";
-  private static final String BUMP_REVISION = "bump-revision";
-  private static final String MARK_COMPACTED = "mark-compacted";
-
-  private static final String HELP =
+  static final String HELP =
       """
       Usage: rowan restore SNAPSHOT [flags]
              rowan restore URL [--at TIME|REVISION] [flags]
@@ -47,38 +37,8 @@ final class RestoreOptions {
       With --initial-cluster it restores one member of a new quorum. Run it for each member, with
       the same file and the member's own --name. Then start the members with the same flags.
 
-        --endpoint <URL>
-            URL of the database, as for the server. Replaces --data-dir.
-        --data-dir <path>
-            Directory of the SQLite database. Default: ${name}.rowan.
-        --name <text>
-            Name of the member. Default: default.
-        --initial-cluster <name=URL,...>
-            All members of the new quorum, as for the server.
-        --initial-cluster-token <text>
-            Distinguishes quorums that have the same URLs. Default: etcd-cluster.
-        --initial-advertise-peer-urls <URL,...>
-            URLs at which the other members reach this one. Default: those in --initial-cluster.
-        --wal-dir <path>
-            Log of the stopped etcd, if the etcd was started with --wal-dir.
-        --bump-revision <number>
-            Increase the newest revision by this number, so that clients which have seen revisions
-            after the snapshot notice. Needs --mark-compacted. Default: 0.
-        --mark-compacted
-            Compact the store at its newest revision.
-        --skip-hash-check
-            Restore a file without a checksum, such as a copy of etcd's member/snap/db.
-        --at <time>
-            Restore an archive as it was then: a time like 2026-12-18T03:10:00Z, a duration like 2h,
-            or a revision. Default: its newest state.
-      """
-          + ArchiveOptions.ACCESS_HELP
-          + """
-            --help
-                Print this help and exit.
-
-          Without flags for the target, the server's variables count (ETCD_DATA_DIR).
-          """;
+      --at is for an archive. Without it, Rowan restores the newest state.
+      """;
 
   /** The server's flags that locate the store. */
   private static final Set<Flag> TARGET =
@@ -92,23 +52,11 @@ final class RestoreOptions {
 
   private RestoreOptions() {}
 
-  /** Parses the arguments after {@link #COMMAND}. */
-  static Invocation parse(List<String> args, Map<String, String> env) throws UsageException {
-    Arguments given =
-        Arguments.read(
-            MomentArgument.joined(args),
-            new CommandFlags(
-                COMMAND,
-                ArchiveOptions.withAccess(TARGET),
-                Set.of(WAL_DIR, BUMP_REVISION, AT),
-                Set.of(SKIP_HASH_CHECK, MARK_COMPACTED)));
-    if (given.isOn(CommandFlags.HELP)) {
-      return new Invocation.Print(HELP);
-    }
+  static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
     if (given.others().isEmpty()) {
       throw new UsageException("restore needs the path of a snapshot, or the URL of an archive");
     }
-    CommandFlags.rejectMore(COMMAND, given, 1);
+    Subcommand.RESTORE.rejectMore(given, 1);
     Flags target = Flags.some(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
     if (BackupOptions.isUrl(given.others().getFirst())) {
@@ -117,14 +65,14 @@ final class RestoreOptions {
     }
     String needs = "the URL of an archive: s3://bucket/prefix or file:///folder";
     ArchiveOptions.rejectAccess(given, needs);
-    if (given.flags().containsKey(AT)) {
+    if (CommandFlag.AT.isIn(given)) {
       throw new UsageException("--at needs " + needs);
     }
     return new Invocation.RestoreJob(
         new RestoreSource(
-            FlagValue.path(COMMAND, given.others().getFirst()),
-            given.path(WAL_DIR),
-            given.isOn(SKIP_HASH_CHECK),
+            FlagValue.path("restore", given.others().getFirst()),
+            CommandFlag.WAL_DIR.path(given),
+            CommandFlag.SKIP_HASH_CHECK.isOn(given),
             bumpRevision(given)),
         endpoint,
         QuorumOptions.seeded(target, endpoint));
@@ -133,25 +81,24 @@ final class RestoreOptions {
   private static Invocation.Job archive(
       Arguments given, Map<String, String> env, ArchiveRestore.Target target)
       throws UsageException {
-    for (String flag : List.of(WAL_DIR, SKIP_HASH_CHECK)) {
-      if (given.flags().containsKey(flag)) {
-        throw new UsageException("--" + flag + " is not for an archive: remove it");
+    for (CommandFlag flag : List.of(CommandFlag.WAL_DIR, CommandFlag.SKIP_HASH_CHECK)) {
+      if (flag.isIn(given)) {
+        throw new UsageException(flag + " is not for an archive: remove it");
       }
     }
     ArchiveConfig from =
         ArchiveOptions.archive(ArchiveOptions.url(given.others().getFirst()), given, env);
-    FlagValue moment = given.flags().get(AT);
-    Moment at = moment == null ? null : MomentArgument.parse(moment);
+    Moment at = CommandFlag.AT.moment(given);
     long bump = bumpRevision(given);
     return progress -> ArchiveRestore.restore(from, at, bump, target, progress);
   }
 
   /** As in etcdutl, both flags are needed: clients may have seen the revisions in between. */
   private static long bumpRevision(Arguments given) throws UsageException {
-    FlagValue bump = given.flags().get(BUMP_REVISION);
+    FlagValue bump = CommandFlag.BUMP_REVISION.value(given);
     long amount =
         bump == null ? 0 : new FlagValue(FlagType.WHOLE, bump.text(), bump.label()).number();
-    if (amount > 0 != given.isOn(MARK_COMPACTED)) {
+    if (amount > 0 != CommandFlag.MARK_COMPACTED.isOn(given)) {
       throw new UsageException(
           "--bump-revision above 0 and --mark-compacted must be used together");
     }

@@ -1,5 +1,7 @@
 package dev.rowan.cli;
 
+import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.UsageException;
 import java.util.List;
 import java.util.Locale;
@@ -9,40 +11,48 @@ import org.jspecify.annotations.Nullable;
 /** The commands of {@code rowan}, in the order of its help. */
 enum Subcommand {
   HISTORY(
-      "KEY", "Print the changes of a key.", (args, env, _) -> InspectOptions.history(args, env)),
-  SHOW("KEY --at TIME", "Print a key as it was.", (args, env, _) -> InspectOptions.show(args, env)),
+      "KEY", "Print the changes of a key.", InspectOptions.HISTORY_HELP, InspectOptions::history),
+  SHOW("KEY --at TIME", "Print a key as it was.", InspectOptions.SHOW_HELP, InspectOptions::show),
   DELETED(
       "[PREFIX]",
       "List deleted keys, or print manifests that bring them back.",
-      (args, env, _) -> InspectOptions.deleted(args, env)),
+      InspectOptions.DELETED_HELP,
+      InspectOptions::deleted),
   UNDELETE(
       "KEY",
       "Write keys back with the bytes that they had.",
-      (args, env, _) -> UndeleteOptions.parse(args, env)),
+      UndeleteOptions.HELP,
+      UndeleteOptions::parse),
   CONSOLE(
       "",
       "Show a running store and its history in a browser.",
-      (args, env, _) -> ConsoleOptions.parse(args, env)),
+      ConsoleOptions.HELP,
+      ConsoleOptions::parse),
   BACKUP(
       "list|verify",
       "Show or check the archive of a continuous backup.",
-      (args, env, _) -> ArchiveOptions.parse(args, env)),
+      ArchiveOptions.HELP,
+      ArchiveOptions::parse),
   RESTORE(
       "SNAPSHOT|URL",
       "Fill an empty store from a snapshot or an archive.",
-      (args, env, _) -> RestoreOptions.parse(args, env)),
+      RestoreOptions.HELP,
+      RestoreOptions::parse),
   IMPORT(
       "--from SOURCE",
       "Fill an empty store from etcd or kine.",
-      (args, env, _) -> TransferOptions.importing(args, env)),
+      TransferOptions.IMPORT_HELP,
+      TransferOptions::importing),
   EXPORT(
       "FILE",
       "Write a store to an etcd snapshot file.",
-      (args, env, _) -> TransferOptions.export(args, env)),
+      TransferOptions.EXPORT_HELP,
+      TransferOptions::export),
   COPY(
       "FROM TO",
       "Copy a store into another database.",
-      (args, env, _) -> TransferOptions.copy(args, env)),
+      TransferOptions.COPY_HELP,
+      TransferOptions::copy),
   KINE("", "Serve with kine's flags.", KineOptions::parse);
 
   /** The arguments, for the help. */
@@ -60,10 +70,64 @@ enum Subcommand {
         throws UsageException;
   }
 
+  /** Makes an invocation from arguments whose flags are known. */
+  private interface Options {
+    Invocation read(Arguments given, Map<String, String> env) throws UsageException;
+  }
+
   Subcommand(String usage, String summary, Parser parser) {
     this.summary = summary;
     this.usage = usage;
     this.parser = parser;
+  }
+
+  /** A command whose flags {@link CommandFlag} lists. */
+  Subcommand(String usage, String summary, String description, Options options) {
+    this.summary = summary;
+    this.usage = usage;
+    this.parser =
+        (args, env, _) -> {
+          Arguments given = read(args);
+          return CommandFlag.HELP.isOn(given)
+              ? new Invocation.Print(Help.command(description, CommandFlag.of(this)))
+              : options.read(given, env);
+        };
+  }
+
+  private Arguments read(List<String> args) throws UsageException {
+    Arguments given = Arguments.read(MomentArgument.joined(args), this::type);
+    for (String name : List.copyOf(given.flags().keySet())) {
+      if (flag(name).hasShortForm(name)) {
+        given.flags().put(flag(name).key, given.flags().remove(name));
+      }
+    }
+    return given;
+  }
+
+  private FlagType type(String name, String argument) throws UsageException {
+    CommandFlag flag = flag(name);
+    // The server's own switch has more spellings.
+    if (flag.type == FlagType.BOOL
+        && flag != CommandFlag.BACKUP_S3_PATH_STYLE
+        && !argument.matches("(?s)[^=]*(=(true|1|t|false|0|f))?")) {
+      throw new UsageException(argument + " is not true or false");
+    }
+    return flag.type;
+  }
+
+  private CommandFlag flag(String name) throws UsageException {
+    return CommandFlag.of(this).stream()
+        .filter(flag -> flag.key.equals(name) || flag.hasShortForm(name))
+        .findAny()
+        .orElseThrow(() -> new UsageException(this + ": unknown flag --" + name));
+  }
+
+  /** Rejects further arguments that aren't flags. */
+  void rejectMore(Arguments given, int most) throws UsageException {
+    if (given.others().size() > most) {
+      String first = UsageException.quoted(given.others().get(most));
+      throw new UsageException(this + ": unexpected argument " + first);
+    }
   }
 
   static @Nullable Subcommand named(String word) {

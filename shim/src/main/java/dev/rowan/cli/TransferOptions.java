@@ -23,43 +23,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
 
 /** The command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}. */
 final class TransferOptions {
-  private static final String COPY = "copy";
-  private static final String IMPORT = "import";
-  private static final String EXPORT = "export";
 
   /** A variable, because other users can see the command line. */
   private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
 
   private static final String KINE = "kine:";
-  private static final String AT = "at";
 
   /** The server's flags that locate the store. */
   private static final Set<Flag> STORE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME);
 
-  private static final List<String> LIVE_FLAGS = List.of("prefix", "user", "cacert", "cert", "key");
+  private static final List<CommandFlag> LIVE_FLAGS =
+      List.of(
+          CommandFlag.PREFIX,
+          CommandFlag.USER,
+          CommandFlag.CACERT,
+          CommandFlag.CERT,
+          CommandFlag.KEY);
 
-  private static final Set<String> IMPORT_FLAGS =
-      Set.of("from", RestoreOptions.WAL_DIR, "prefix", "user", "cacert", "cert", "key");
-
-  private static final String STORE_HELP =
-      """
-        --endpoint <URL>
-            URL of the database, as for the server. Replaces --data-dir.
-        --data-dir <path>
-            Directory of the SQLite database. Default: ${name}.rowan.
-        --name <text>
-            Name in the default of --data-dir. Default: default.
-        --help
-            Print this help and exit.
-
-      Without --endpoint, --data-dir and --name, the server's variables count (ETCD_DATA_DIR).
-      """;
-
-  private static final String COPY_HELP =
+  static final String COPY_HELP =
       """
       Usage: rowan copy FROM TO [flags]
 
@@ -71,16 +55,11 @@ final class TransferOptions {
       Stop Rowan before you copy a SQLite file. PostgreSQL, MariaDB and MySQL may be in use: later
       writes are not copied.
 
-        --at <time>
-            Copy the store as it was then, without earlier revisions. A time like
-            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server.
-            Restart clients that remember revisions, or use rowan export --at and
-            rowan restore --bump-revision.
-        --help
-            Print this help and exit.
+      --at needs --history-retention of the server, and leaves out earlier revisions. Restart clients
+      that remember revisions, or use rowan export --at and rowan restore --bump-revision.
       """;
 
-  private static final String IMPORT_HELP =
+  static final String IMPORT_HELP =
       """
       Usage: rowan import --from SOURCE [flags]
 
@@ -97,47 +76,23 @@ final class TransferOptions {
         a path
             An etcd snapshot file, or the data directory of a stopped etcd.
 
-        --from <SOURCE>
-            What to import.
-        --wal-dir <path>
-            Log of the stopped etcd, if the etcd was started with --wal-dir.
-        --prefix <text>
-            Import only keys that begin with this text. For a running etcd.
-        --user <name:password>
-            User of the running etcd. ROWAN_IMPORT_USER keeps it off the command line.
-        --cacert <path>
-            CA certificates that verify the running etcd. Default: Java's.
-        --cert <path>, --key <path>
-            Client certificate and key for the running etcd.
-      """
-          + STORE_HELP;
+      ROWAN_IMPORT_USER keeps --user off the command line.
+      """;
 
-  private static final String EXPORT_HELP =
+  static final String EXPORT_HELP =
       """
       Usage: rowan export FILE [flags]
 
       Writes a store to a new etcd snapshot file, for etcdutl snapshot restore or rowan restore.
       Stop Rowan before you export a SQLite database, or run etcdctl snapshot save instead.
 
-        --backup-url <URL>
-            Export this archive instead of a store: s3://bucket/prefix or file:///folder.
-        --at <time>
-            Export the store as it was then, without earlier revisions. A time like
-            2026-12-18T03:10:00Z, 2h ago, or a revision. Needs --history-retention of the server,
-            or an archive.
-      """
-          + ArchiveOptions.ACCESS_HELP
-          + STORE_HELP;
+      With --backup-url, it exports an archive instead. --at needs an archive or --history-retention
+      of the server, and leaves out earlier revisions.
+      """;
 
   private TransferOptions() {}
 
-  static Invocation copy(List<String> args, Map<String, String> env) throws UsageException {
-    Arguments given =
-        Arguments.read(
-            MomentArgument.joined(args), new CommandFlags(COPY, Set.of(), Set.of(AT), Set.of()));
-    if (given.isOn(CommandFlags.HELP)) {
-      return new Invocation.Print(COPY_HELP);
-    }
+  static Invocation copy(Arguments given, Map<String, String> env) throws UsageException {
     List<String> ends = given.others();
     if (ends.size() != 2) {
       throw new UsageException("copy needs two databases: rowan copy FROM TO");
@@ -147,16 +102,12 @@ final class TransferOptions {
     if (from.equals(to)) {
       throw new UsageException("copy: FROM and TO are the same");
     }
-    return new Invocation.CopyJob(from, to, at(given));
+    return new Invocation.CopyJob(from, to, CommandFlag.AT.moment(given));
   }
 
-  static Invocation importing(List<String> args, Map<String, String> env) throws UsageException {
-    Arguments given = Arguments.read(args, new CommandFlags(IMPORT, STORE, IMPORT_FLAGS, Set.of()));
-    if (given.isOn(CommandFlags.HELP)) {
-      return new Invocation.Print(IMPORT_HELP);
-    }
-    CommandFlags.rejectMore(IMPORT, given, 0);
-    String from = text(given, "from");
+  static Invocation importing(Arguments given, Map<String, String> env) throws UsageException {
+    Subcommand.IMPORT.rejectMore(given, 0);
+    String from = CommandFlag.FROM.text(given);
     if (from == null) {
       throw new UsageException(
           "import needs --from: the URL of an etcd, kine:ENDPOINT, or the path of a snapshot or of"
@@ -189,7 +140,7 @@ final class TransferOptions {
     }
     return new Invocation.RestoreJob(
         new RestoreSource(
-            FlagValue.path("--from", from), given.path(RestoreOptions.WAL_DIR), false, 0),
+            FlagValue.path("--from", from), CommandFlag.WAL_DIR.path(given), false, 0),
         to,
         null);
   }
@@ -197,25 +148,17 @@ final class TransferOptions {
   /** Rejects flags for another kind of source. */
   private static void checkFlags(Arguments given, boolean live, boolean kine)
       throws UsageException {
-    for (String flag : LIVE_FLAGS) {
-      if (!live && given.flags().containsKey(flag)) {
-        throw new UsageException("--" + flag + " needs a running etcd: --from http://HOST:PORT");
+    for (CommandFlag flag : LIVE_FLAGS) {
+      if (!live && flag.isIn(given)) {
+        throw new UsageException(flag + " needs a running etcd: --from http://HOST:PORT");
       }
     }
-    if ((live || kine) && given.flags().containsKey(RestoreOptions.WAL_DIR)) {
+    if ((live || kine) && CommandFlag.WAL_DIR.isIn(given)) {
       throw new UsageException("--wal-dir needs the data directory of a stopped etcd: --from DIR");
     }
   }
 
-  static Invocation export(List<String> args, Map<String, String> env) throws UsageException {
-    Set<Flag> flags = ArchiveOptions.withAccess(STORE);
-    flags.add(Flag.BACKUP_URL);
-    Arguments given =
-        Arguments.read(
-            MomentArgument.joined(args), new CommandFlags(EXPORT, flags, Set.of(AT), Set.of()));
-    if (given.isOn(CommandFlags.HELP)) {
-      return new Invocation.Print(EXPORT_HELP);
-    }
+  static Invocation export(Arguments given, Map<String, String> env) throws UsageException {
     if (given.others().isEmpty()) {
       throw new UsageException("export needs the path of a new file");
     }
@@ -223,9 +166,9 @@ final class TransferOptions {
       throw new UsageException(
           "export writes a file. For an archive: rowan export FILE --backup-url URL");
     }
-    CommandFlags.rejectMore(EXPORT, given, 1);
-    Path file = FlagValue.path(EXPORT, given.others().getFirst());
-    Moment at = at(given);
+    Subcommand.EXPORT.rejectMore(given, 1);
+    Path file = FlagValue.path("export", given.others().getFirst());
+    Moment at = CommandFlag.AT.moment(given);
     // The variable ETCD_BACKUP_URL doesn't count: it is set wherever the server's are.
     FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
     if (url == null) {
@@ -239,11 +182,6 @@ final class TransferOptions {
     }
     ArchiveConfig from = ArchiveOptions.archive(url, given, env);
     return (Invocation.Job) progress -> ArchiveRestore.export(from, at, file, progress);
-  }
-
-  private static @Nullable Moment at(Arguments given) throws UsageException {
-    FlagValue value = given.flags().get(AT);
-    return value == null ? null : MomentArgument.parse(value);
   }
 
   private static Endpoint endpoint(String label, String url, Map<String, String> env)
@@ -264,11 +202,6 @@ final class TransferOptions {
     }
   }
 
-  private static @Nullable String text(Arguments given, String flag) {
-    FlagValue value = given.flags().get(flag);
-    return value == null ? null : value.text();
-  }
-
   /** Parses the URL of a running etcd. */
   private static URI url(String from) throws UsageException {
     URI uri;
@@ -287,21 +220,22 @@ final class TransferOptions {
 
   private static LiveSource source(String from, Arguments given, Map<String, String> env)
       throws UsageException {
-    Set<String> flags = given.flags().keySet();
-    if (flags.contains("cert") != flags.contains("key")) {
+
+    if (CommandFlag.CERT.isIn(given) != CommandFlag.KEY.isIn(given)) {
       throw new UsageException("--cert and --key must be used together");
     }
     URI uri = url(from);
-    if (uri.getScheme().equals("http") && (flags.contains("cacert") || flags.contains("cert"))) {
+    if (uri.getScheme().equals("http")
+        && (CommandFlag.CACERT.isIn(given) || CommandFlag.CERT.isIn(given))) {
       throw new UsageException("--cacert and --cert need an https:// URL in --from");
     }
-    String user = text(given, "user");
-    String prefix = text(given, "prefix");
+    String user = CommandFlag.USER.text(given);
+    String prefix = CommandFlag.PREFIX.text(given);
     return new LiveSource(
         uri,
-        given.path("cacert"),
-        given.path("cert"),
-        given.path("key"),
+        CommandFlag.CACERT.path(given),
+        CommandFlag.CERT.path(given),
+        CommandFlag.KEY.path(given),
         user == null ? env.get(USER_VARIABLE) : user,
         ByteString.copyFromUtf8(prefix == null ? "" : prefix));
   }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.UsageException;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,7 +21,7 @@ class MomentArgumentTest {
       ZonedDateTime.parse("2026-12-26T12:00:00+01:00[Europe/Berlin]");
 
   private static Moment parse(String text) throws UsageException {
-    CommandFlags flags = new CommandFlags("show", Set.of(), Set.of("at"), Set.of());
+    Arguments.Known flags = (_, _) -> FlagType.ANY;
     return MomentArgument.parse(
         Objects.requireNonNull(Arguments.read(List.of("--at=" + text), flags).flags().get("at")),
         NOW);
