@@ -5,7 +5,6 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -28,6 +27,7 @@ import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.embed.server.ServerThread;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.tls.TlsContexts;
+import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.commit.ReadGate;
@@ -243,7 +243,7 @@ class ArchitectureTest {
         .dependOnClassesThat(
             OF_RAFT
                 .and(not(resideInAPackage("dev.rowan.raft")))
-                .and(not(simpleName("RaftMembers"))))
+                .and(not(belongToAnyOf(RaftMembers.class))))
         .check(ROWAN);
   }
 
@@ -332,7 +332,6 @@ class ArchitectureTest {
             "dev.rowan.server",
             "dev.rowan.store",
             "dev.rowan.store.apply",
-            "dev.rowan.store.cluster",
             "dev.rowan.store.commit",
             "dev.rowan.dialects..",
             "dev.rowan.store.history",

@@ -101,7 +101,7 @@ public interface RaftMember extends AutoCloseable {
 
   /**
    * Adds a member that runs and waits to join, without a vote. Like every change of members, this
-   * works at any member. It fails with {@link RaftException.ChangeRejected} or {@link
+   * works only at the leader. It fails with {@link RaftException.ChangeRejected} or {@link
    * RaftException.NoLeader} if nothing was changed, and with {@link RaftException.UnknownOutcome}
    * if that isn't known.
    */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -212,7 +213,13 @@ public final class Cluster implements AutoCloseable {
 
   /** Adds an open member as a learner, and promotes it. */
   public void addVoter(long id) throws Exception {
-    RaftMember asked = member(members.keySet().iterator().next());
+    RaftMember asked =
+        await()
+            .until(
+                () ->
+                    members.values().stream().filter(member -> member.status().leader()).findAny(),
+                Optional::isPresent)
+            .orElseThrow();
     get(asked.addLearner(id, address(id)));
     get(asked.promote(id));
   }

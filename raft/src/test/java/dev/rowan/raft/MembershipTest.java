@@ -123,7 +123,7 @@ class MembershipTest {
                       assertThat(progress.matchIndex())
                           .isEqualTo(cluster.member(1).status().lastIndex())));
 
-      Cluster.get(cluster.member(2).promote(2));
+      Cluster.get(cluster.member(1).promote(2));
       await().atMost(Cluster.PATIENCE).until(() -> !cluster.member(2).status().learner());
       assertThat(cluster.member(1).peers()).allMatch(peer -> peer.role() == Peer.Role.VOTER);
       Cluster.get(cluster.member(1).transferLeadership(2));
@@ -136,7 +136,9 @@ class MembershipTest {
   void aRemovedMemberFindsOut() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long follower = cluster.aFollower();
-      Cluster.get(cluster.member(follower).remove(follower));
+      assertThatThrownBy(() -> Cluster.get(cluster.member(follower).remove(follower)))
+          .hasCauseInstanceOf(RaftException.NoLeader.class);
+      Cluster.get(cluster.member(cluster.awaitLeader()).remove(follower));
 
       assertThat(Cluster.get(cluster.member(follower).stopped()))
           .isInstanceOf(RaftStop.Removed.class);

@@ -11,6 +11,7 @@ import dev.rowan.quorum.forward.PeerExchange;
 import dev.rowan.quorum.members.LeaderTracker;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.quorum.members.QuorumMembers;
+import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -21,7 +22,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
@@ -52,7 +55,7 @@ public final class Quorum {
     this.config = config;
     this.raft = raft;
     membership = new Membership(first(config, raft, folder));
-    ListedAddresses.follow(membership, raft);
+    followAddresses(membership, raft);
     exchange = new PeerExchange(membership::toBytes);
     relay = new CommandRelay(raft.memberId(), ByteString::empty);
     exchange.handle(PeerExchange.Kind.COMMANDS, call -> relay.call(0, call));
@@ -267,5 +270,32 @@ public final class Quorum {
 
   private Carrier carrier(PeerExchange.Kind kind) {
     return PeerExchange.calling(kind, log.member()::call);
+  }
+
+  /**
+   * Passes the list's peer URLs and removed ids to Raft's connections, now and after each change.
+   */
+  private static void followAddresses(Membership membership, RaftConfig raft) {
+    membership.whenChanged(() -> listAddresses(membership, raft));
+    listAddresses(membership, raft);
+  }
+
+  private static void listAddresses(Membership membership, RaftConfig raft) {
+    raft.directory().setRemoved(membership.view().removed());
+    Map<Long, List<PeerAddress>> addresses = new HashMap<>();
+    for (Member member : membership.view().members()) {
+      addresses.put(
+          member.getId(),
+          PeerUrl.listed(member.getPeerUrlsList()).stream().map(PeerUrl::dialled).toList());
+    }
+    // A joining member replays old lists first. Its flags are newer than those lists.
+    if (!addresses.containsKey(raft.memberId())) {
+      return;
+    }
+    PeerTls tls = raft.tls();
+    if (tls != null) {
+      addresses.values().forEach(own -> own.forEach(address -> tls.expect(address.place())));
+    }
+    raft.directory().list(addresses);
   }
 }

@@ -13,7 +13,6 @@ import dev.rowan.raft.transport.PeerError;
 import dev.rowan.raft.transport.PeerLink;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerThreads;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Changes Raft's set of members, one change at a time. The leader makes them; other members send
- * theirs to it.
+ * Changes Raft's set of members, one change at a time. Only the leader makes them.
  *
  * <p>A new member must be running, so the leader pings it first.
  */
@@ -42,42 +40,17 @@ final class MemberChanges {
   private final PeerLinks links;
   private final PeerThreads threads;
 
-  /** The kind of a change. */
   enum Kind {
-    ADD_LEARNER(2),
-    PROMOTE(3),
-    REMOVE(4),
-    MOVE(5);
-
-    private final long wire;
-
-    Kind(long wire) {
-      this.wire = wire;
-    }
-
-    static Kind of(long wire) throws PeerError {
-      for (Kind kind : values()) {
-        if (kind.wire == wire) {
-          return kind;
-        }
-      }
-      throw rejected("this version of Rowan doesn't know the change of members");
-    }
+    ADD_LEARNER,
+    PROMOTE,
+    REMOVE,
+    MOVE
   }
 
   /**
    * @param address the member's new address; empty if the change has none
    */
-  record Change(Kind kind, long peerId, String address) {
-    Payload payload() {
-      return Payload.ofLongs(kind.wire, peerId).then(Payload.ofText(address));
-    }
-
-    static Change read(io.netty.buffer.ByteBuf body) throws PeerError {
-      return new Change(
-          Kind.of(body.readLong()), body.readLong(), body.toString(StandardCharsets.UTF_8));
-    }
-  }
+  record Change(Kind kind, long peerId, String address) {}
 
   MemberChanges(
       RaftConfig config, Leadership leadership, Ratis ratis, PeerLinks links, PeerThreads threads) {
@@ -88,7 +61,7 @@ final class MemberChanges {
     this.threads = threads;
   }
 
-  /** Sends a change to the leader. Retries until a leader answers or the change times out. */
+  /** Makes a change. Waits while no leader is known, or while this new leader is not ready. */
   CompletableFuture<Void> make(Change change) {
     CompletableFuture<Void> made = new CompletableFuture<>();
     attempt(change, made, System.nanoTime() + config.timing().proposal().toNanos());
@@ -96,29 +69,15 @@ final class MemberChanges {
   }
 
   private void attempt(Change change, CompletableFuture<Void> made, long deadlineNanos) {
-    long leader = leadership.leaderId();
-    CompletableFuture<Payload> answer;
-    if (leader == 0) {
-      answer = failed(PeerError.Code.NOT_LEADER, "no leader is known");
-    } else if (leader == config.memberId()) {
-      answer = lead(change);
-    } else {
-      answer =
-          links.call(
-              leader,
-              Frame.CHANGE,
-              change.payload(),
-              config.timing().proposal().multipliedBy(2),
-              body -> Payload.EMPTY);
-    }
     var _ =
-        answer.whenComplete((done, thrown) -> {
-          if (thrown == null) {
-            made.complete(null);
-          } else {
-            retryOrFail(change, made, deadlineNanos, PeerError.of(thrown));
-          }
-        });
+        lead(change)
+            .whenComplete((done, thrown) -> {
+              if (thrown == null) {
+                made.complete(null);
+              } else {
+                retryOrFail(change, made, deadlineNanos, PeerError.of(thrown));
+              }
+            });
   }
 
   private void retryOrFail(
@@ -129,7 +88,9 @@ final class MemberChanges {
       case UNREACHABLE, NOT_SENT, FAILED ->
           made.completeExceptionally(new RaftException.UnknownOutcome(why));
       case NOT_LEADER -> {
-        if (System.nanoTime() - deadlineNanos >= 0) {
+        long leader = leadership.leaderId();
+        boolean follows = leader != 0 && leader != config.memberId();
+        if (follows || System.nanoTime() - deadlineNanos >= 0) {
           made.completeExceptionally(new RaftException.NoLeader(why));
         } else {
           var _ =
@@ -144,10 +105,10 @@ final class MemberChanges {
     }
   }
 
-  /** Makes a change, as the leader. */
-  CompletableFuture<Payload> lead(Change change) {
+  private CompletableFuture<Void> lead(Change change) {
     if (!leadership.leadsReady()) {
-      return failed(PeerError.Code.NOT_LEADER, "this member doesn't lead");
+      return CompletableFuture.failedFuture(
+          new PeerError(PeerError.Code.NOT_LEADER, "this member doesn't lead"));
     }
     Members now = leadership.members();
     Members next;
@@ -161,16 +122,14 @@ final class MemberChanges {
     boolean isNew = change.kind() == Kind.ADD_LEARNER;
     CompletableFuture<Boolean> reachable =
         isNew ? checkReachable(change) : CompletableFuture.completedFuture(true);
-    return reachable
-        .thenComposeAsync(
-            greeted -> {
-              if (isNew) {
-                links.address(change.peerId(), change.address());
-              }
-              return set(now, next);
-            },
-            threads.raft())
-        .thenApply(done -> Payload.EMPTY);
+    return reachable.thenComposeAsync(
+        greeted -> {
+          if (isNew) {
+            links.address(change.peerId(), change.address());
+          }
+          return set(now, next);
+        },
+        threads.raft());
   }
 
   /**
@@ -267,9 +226,5 @@ final class MemberChanges {
       Runnable again = () -> awaitMajority(next, committed, deadlineNanos, ready);
       var _ = threads.raft().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
-  }
-
-  private static CompletableFuture<Payload> failed(PeerError.Code code, String why) {
-    return CompletableFuture.failedFuture(new PeerError(code, why));
   }
 }

@@ -32,7 +32,6 @@ final class MemberService implements PeerService {
   private final Leadership leadership;
   private final ProposalStreams streams;
   private final ReadIndex reads;
-  private final MemberChanges changes;
   private final SnapshotFiles snapshots;
   private final EarlyElection earlyElection;
   private final PeerCalls application;
@@ -45,7 +44,6 @@ final class MemberService implements PeerService {
       Leadership leadership,
       ProposalStreams streams,
       ReadIndex reads,
-      MemberChanges changes,
       EarlyElection earlyElection,
       PeerCalls application)
       throws IOException {
@@ -57,7 +55,6 @@ final class MemberService implements PeerService {
     this.leadership = leadership;
     this.streams = streams;
     this.reads = reads;
-    this.changes = changes;
     this.earlyElection = earlyElection;
     this.application = application;
   }
@@ -79,7 +76,6 @@ final class MemberService implements PeerService {
       case Frame.PROPOSE -> propose(ByteBuffer.wrap(ByteBufUtil.getBytes(body)), rejection);
       case Frame.READ_INDEX -> reads.lead(reader(from, body)).thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> longs(reads.confirm(body.readLong(), from));
-      case Frame.CHANGE -> changes.lead(MemberChanges.Change.read(body));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
       // A leader that was deposed may not know of the member yet.
       case Frame.MEMBER ->

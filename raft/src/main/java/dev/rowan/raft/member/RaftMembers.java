@@ -1,10 +1,10 @@
 package dev.rowan.raft.member;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.raft.Beginning;
 import dev.rowan.raft.Discovered;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.LogPosition;
-import dev.rowan.raft.LoggedProposals;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerCalls;
@@ -31,6 +31,12 @@ import org.jspecify.annotations.Nullable;
 /** Opens members, and reads the folders of members that aren't open. */
 public final class RaftMembers {
   private RaftMembers() {}
+
+  /** Receives the proposals in a log, in their order, as {@link RaftStateMachine#apply} would. */
+  @FunctionalInterface
+  public interface LoggedProposals {
+    void apply(LogPosition position, ByteString proposal) throws IOException;
+  }
 
   /**
    * Opens the folder and the port, and joins the cluster. Returns before a leader is known.

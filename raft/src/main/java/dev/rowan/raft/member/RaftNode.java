@@ -16,6 +16,7 @@ import dev.rowan.raft.RaftStatus;
 import dev.rowan.raft.RaftStop;
 import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.files.SnapshotFolder;
@@ -23,6 +24,7 @@ import dev.rowan.raft.ratis.Intake;
 import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.Votes;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -132,8 +134,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     leaderless = new LeaderlessWarning(config.timing().election(), leadership, ratis.votes());
     ProposalStreams streams = new ProposalStreams(intake);
     service =
-        new MemberService(
-            around, ratis, leadership, streams, reads, changes, earlyElection, application);
+        new MemberService(around, ratis, leadership, streams, reads, earlyElection, application);
     folder.begun();
   }
 
@@ -328,5 +329,54 @@ final class RaftNode implements RaftMember, Ratis.Events {
   public void close() {
     stopped.complete(new RaftStop.Closed());
     parts.close();
+  }
+
+  /** Logs why a member has no leader, with the facts that the runbook needs. Raft thread. */
+  private static final class LeaderlessWarning {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderlessWarning.class);
+
+    /** Election timeouts before the first warning, and between two. */
+    private static final int FIRST = 6;
+
+    private static final int AGAIN = 30;
+
+    private final Leadership leadership;
+    private final Votes votes;
+    private final long electionNanos;
+    private long dueNanos;
+
+    LeaderlessWarning(Duration election, Leadership leadership, Votes votes) {
+      this.leadership = leadership;
+      this.votes = votes;
+      electionNanos = election.toNanos();
+      dueNanos = System.nanoTime() + FIRST * electionNanos;
+    }
+
+    /**
+     * @param leaderContactNanos when the last message from a leader arrived
+     */
+    void check(long leaderContactNanos) {
+      long now = System.nanoTime();
+      if (leadership.leads() || now - leaderContactNanos < electionNanos) {
+        dueNanos = now + FIRST * electionNanos;
+        var _ = votes.takeRefusals();
+      } else if (now - dueNanos >= 0) {
+        dueNanos = now + AGAIN * electionNanos;
+        LogPosition last = leadership.last();
+        long self = leadership.memberId();
+        LOG.atWarn()
+            .addKeyValue("memberId", Peers.id(self))
+            .addKeyValue("lastTerm", last.term())
+            .addKeyValue("lastIndex", last.index())
+            .addKeyValue(
+                "otherVoters",
+                leadership.members().otherVoters(self).stream().map(Peers::id).toList())
+            .addKeyValue("lostVotes", votes.takeRefusals())
+            .log(
+                "this member has no leader. Start the members that are down. If a majority runs,"
+                    + " see docs/quorum.md#a-majority-runs-without-a-leader");
+      }
+    }
   }
 }

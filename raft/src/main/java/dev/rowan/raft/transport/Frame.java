@@ -35,7 +35,7 @@ public final class Frame {
   /** Whether the called member is still in this term, with the caller as its leader. */
   public static final byte CONFIRM = 9;
 
-  public static final byte CHANGE = 10;
+  // Older versions use 10. Their leader repeats a change of members that was refused.
   public static final byte PING = 11;
   public static final byte SNAPSHOT_OPEN = 12;
   public static final byte SNAPSHOT_READ = 13;

@@ -10,6 +10,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.model.StoreView;
 import java.io.IOException;
@@ -169,5 +170,48 @@ final class SnapshotFile implements LogScans.ScanVisitor {
       keys.put(new RevisionKey(revisionWithoutRow, 0, false).encode(), ByteString.EMPTY);
     }
     file.finish();
+  }
+
+  /** Checks that a scan has the row of each key that is live in the index. Not thread safe. */
+  private static final class ExpectedRows {
+
+    static final ExpectedRows NONE = new ExpectedRows(new long[0]);
+
+    private final long[] ids;
+    private int found;
+
+    private ExpectedRows(long[] ids) {
+      this.ids = ids;
+    }
+
+    /**
+     * @param view published before the scan began
+     * @param head of the scan
+     */
+    static ExpectedRows of(StoreView view, Head head) {
+      if (head.compactRevision() > view.revision()) {
+        // Another instance may have pruned the view's rows.
+        return NONE;
+      }
+
+      long last = RowId.last(head.revision());
+      return new ExpectedRows(view.liveRows().filter(id -> id <= last).sorted().toArray());
+    }
+
+    /** Takes the ids of the scan, which ascend. */
+    void row(long id) {
+      if (found < ids.length && ids[found] == id) {
+        found++;
+      }
+    }
+
+    void check() throws LogException {
+      if (found < ids.length) {
+        String message =
+            "the database did not return the row of a live key, of revision "
+                + RowId.revision(ids[found]);
+        throw new LogException.Corrupt(message, null);
+      }
+    }
   }
 }

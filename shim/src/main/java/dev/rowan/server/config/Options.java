@@ -15,6 +15,7 @@ import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.model.Retention;
+import dev.rowan.telemetry.logging.LogConfig;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -87,7 +89,7 @@ public final class Options {
         keepalive(),
         timing,
         auth,
-        LogOptions.log(flags, terminal),
+        logging(flags, terminal),
         TracingOptions.read(flags),
         http(),
         new ServerConfig.Monitoring(
@@ -359,5 +361,42 @@ public final class Options {
       // Rejected below, like a time that is too short.
     }
     throw kept.malformed();
+  }
+
+  /**
+   * Reads level, format and outputs.
+   *
+   * @param terminal whether standard error is a terminal, which sets the default format
+   */
+  private static LogConfig logging(Flags flags, boolean terminal) throws UsageException {
+    FlagValue level = flags.get(Flag.LOG_LEVEL);
+    LogConfig.Level least;
+    try {
+      least = LogConfig.Level.valueOf(level.text().toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw level.malformed();
+    }
+    List<String> outputs = logOutputs(flags);
+    FlagValue format = flags.given(Flag.LOG_FORMAT);
+    boolean json =
+        format == null
+            ? !terminal || !outputs.equals(List.of("stderr"))
+            : format.word().equals("json");
+    return new LogConfig(least, json, outputs);
+  }
+
+  private static List<String> logOutputs(Flags flags) throws UsageException {
+    FlagValue value = flags.get(Flag.LOG_OUTPUTS);
+    List<String> outputs = value.list();
+    if (outputs.isEmpty() || outputs.contains("")) {
+      throw value.malformed();
+    }
+    if (outputs.contains("systemd/journal")) {
+      throw value.error(": systemd/journal is not supported; use stderr, systemd collects it");
+    }
+    return outputs.stream()
+        .map(output -> output.equals("default") ? "stderr" : output)
+        .distinct()
+        .toList();
   }
 }

@@ -1,4 +1,4 @@
-package dev.rowan.store.cluster;
+package dev.rowan.store;
 
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * or was paused, there may be two leaders or none. So this work is harmless if two instances do it,
  * and the others do it somewhat later if the leader hasn't.
  */
-public final class Instances {
+final class Instances {
   /** Interval between an instance's heartbeats, which also query the other instances. */
-  public static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
+  static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
 
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
@@ -59,7 +59,7 @@ public final class Instances {
    * @param revisionLog null for the only instance of a file
    * @param clientUrls where clients reach this instance, read again for each announcement
    */
-  public static Instances join(
+  static Instances join(
       @Nullable SharedLog revisionLog,
       long memberId,
       String name,
@@ -80,7 +80,7 @@ public final class Instances {
    *
    * @return the live instances at some time during the call
    */
-  public List<InstanceRow> announce() throws LogException {
+  List<InstanceRow> announce() throws LogException {
     long before = begun;
     synchronized (this) {
       if (ended <= before && !left) {
@@ -93,7 +93,7 @@ public final class Instances {
   }
 
   /** Announces this instance, and ignores a failure. Blocks on the database. */
-  public void announceAgain() {
+  void announceAgain() {
     try {
       List<InstanceRow> _ = announce();
     } catch (LogException e) {
@@ -102,27 +102,27 @@ public final class Instances {
   }
 
   /** The live instances in the order in which they joined. This one is always among them. */
-  public List<InstanceRow> living() {
+  List<InstanceRow> living() {
     return living;
   }
 
   /** Whether other instances can share the log. */
-  public boolean shared() {
+  boolean shared() {
     return revisionLog != null;
   }
 
   /** Whether no other instance is alive. */
-  public boolean alone() {
+  boolean alone() {
     return living.size() == 1;
   }
 
   /** Whether this instance is the leader. */
-  public boolean leads() {
+  boolean leads() {
     return living.getFirst().id() == id;
   }
 
   /** The member id of the leader. */
-  public long leaderId() {
+  long leaderId() {
     return living.getFirst().memberId();
   }
 
@@ -130,7 +130,7 @@ public final class Instances {
    * Removes this instance, so that the others don't wait for its heartbeat to expire. Ignores a
    * failure. Blocks on the database.
    */
-  public synchronized void leave() {
+  synchronized void leave() {
     left = true;
     try {
       if (revisionLog != null) {
