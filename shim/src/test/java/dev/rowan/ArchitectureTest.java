@@ -17,7 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.rowan.cli.HeapCare;
+import dev.rowan.cli.CollectionTrigger;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Systemd;
 import dev.rowan.dialects.CommitLog;
@@ -443,7 +443,7 @@ class ArchitectureTest {
                 belongToAnyOf(
                     Threads.class,
                     Host.class,
-                    HeapCare.class,
+                    CollectionTrigger.class,
                     ServerThread.class,
                     EventLoops.class,
                     TlsContexts.class,

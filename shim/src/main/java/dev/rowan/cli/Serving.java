@@ -41,7 +41,7 @@ final class Serving {
           .addKeyValue("version", Version.rowan())
           .log(READY);
       Systemd.ready(systemd);
-      HeapCare.start();
+      CollectionTrigger.start();
       CompletableFuture.anyOf(stop, server.removed()).join();
       log.info("stopping");
     } catch (StartException e) {

@@ -30,7 +30,7 @@ public final class SocketFiles {
    *
    * @throws IOException if another process listens there, or if the file is not a socket
    */
-  public static void makeWay(Path path) throws IOException {
+  public static void removeStale(Path path) throws IOException {
     try {
       if (!isSocket(path)) {
         throw new IOException("the file is there and is no socket");

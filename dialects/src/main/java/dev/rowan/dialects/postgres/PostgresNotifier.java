@@ -34,19 +34,19 @@ final class PostgresNotifier {
   /** Notifies the other instances soon. One notification covers all appends until then. */
   void appended(long position) {
     if (newest.getAndSet(position) == 0) {
-      Thread.ofVirtual().name("rowan-notifier").start(this::tell);
+      Thread.ofVirtual().name("rowan-notifier").start(this::send);
     }
   }
 
-  private void tell() {
+  private void send() {
     long position;
     do {
       position = newest.get();
-      tell(position);
+      send(position);
     } while (!newest.compareAndSet(position, 0));
   }
 
-  private void tell(long position) {
+  private void send(long position) {
     try {
       connections.call(
           "notifying",

@@ -25,7 +25,7 @@ final class FileLock implements AutoCloseable {
    */
   private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
 
-  /** Follows the database's name in the lock file's. */
+  /** The lock file's name is the database's name with this suffix. */
   static final String SUFFIX = ".lock";
 
   private static final Set<OpenOption> OPTIONS =

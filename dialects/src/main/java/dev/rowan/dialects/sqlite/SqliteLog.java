@@ -219,7 +219,7 @@ public final class SqliteLog implements RevisionLog {
       writes.moved(before.after(batch));
     } catch (SQLException e) {
       writes.discard();
-      findOut(batch, e);
+      resolveOutcome(batch, e);
     }
   }
 
@@ -273,7 +273,7 @@ public final class SqliteLog implements RevisionLog {
    * be on it nevertheless, and recovery after a crash would bring it back. So the outcome counts as
    * unknown until the batch is appended again, which overwrites it.
    */
-  private void findOut(Batch batch, SQLException e) throws LogException {
+  private void resolveOutcome(Batch batch, SQLException e) throws LogException {
     String doing = "appending to " + file.path();
     try {
       writes.writer(); // reads the head again

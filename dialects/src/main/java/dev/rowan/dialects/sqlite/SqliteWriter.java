@@ -36,7 +36,7 @@ final class SqliteWriter implements AutoCloseable {
    */
   private static final long FREE_PAGES_KEPT = 256;
 
-  /** Free pages that one call of {@link #tidy} returns to the file system. */
+  /** Free pages that one call of {@link #releaseSpace} returns to the file system. */
   private static final long VACUUM_PAGES_MAX = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(SqliteWriter.class);
@@ -272,7 +272,7 @@ final class SqliteWriter implements AutoCloseable {
   /**
    * Returns free pages to the file system and empties the WAL. Returns whether there is more to do.
    */
-  boolean tidy() throws SQLException {
+  boolean releaseSpace() throws SQLException {
     connection.setAutoCommit(true);
     try (Statement statement = connection.createStatement()) {
       if (Checkpointer.Wal.after(statement, "NOOP").remaining() >= Checkpointer.FEW_PAGES) {

@@ -157,7 +157,7 @@ final class SqliteWrites implements AutoCloseable {
    */
   boolean idle() throws LogException {
     if (dirty && !walStays()) {
-      boolean more = step("checkpointing ", SqliteWriter::tidy);
+      boolean more = step("checkpointing ", SqliteWriter::releaseSpace);
       dirty = more;
       spaceWanted = more;
       if (more) {

@@ -93,7 +93,7 @@ final class DistributionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"bin/kine", "bin/rowan"})
-  void kineIsALinkAway(String program) throws IOException {
+  void linkNamedKineRunsTheKineCommand(String program) throws IOException {
     Path place = Server.newFolder("kine");
     Path link = Files.createSymbolicLink(place.resolve("kine"), tree.resolve(program));
 

@@ -112,7 +112,7 @@ final class Appender extends LogAppenderBase {
     }
     try {
       handleReplies();
-      if (keepsUp()) {
+      if (isNearlyCurrent()) {
         send();
       } else {
         wake();
@@ -124,7 +124,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  private boolean keepsUp() {
+  private boolean isNearlyCurrent() {
     long next = getFollower().getNextIndex();
     return getRaftLog().getNextIndex() - next <= BEHIND_MAX && next > getRaftLog().getStartIndex();
   }

@@ -136,7 +136,7 @@ final class PeerSockets {
           .childOption(ChannelOption.SO_KEEPALIVE, true);
       return bind(bootstrap, address);
     }
-    SocketFiles.makeWay(unix.getPath());
+    SocketFiles.removeStale(unix.getPath());
     bootstrap.channel(
         epoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class);
     Channel channel = bind(bootstrap, address);

@@ -44,7 +44,7 @@ public record SurvivorGate(
    */
   void whenCurrentOrAlone(int elections, LinearizableRead read) {
     Waiting waiting = new Waiting(read, election.multipliedBy(elections), home.get());
-    waiting.look();
+    waiting.checkLeader();
     if (!waiting.decided.get()) {
       gate.accept(waiting);
     }
@@ -62,12 +62,12 @@ public record SurvivorGate(
       this.executor = executor;
     }
 
-    void look() {
+    void checkLeader() {
       try {
         if (leaderless.get().compareTo(patience) >= 0) {
           runAlone();
         } else if (!decided.get()) {
-          var _ = timer.schedule(this::look, PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+          var _ = timer.schedule(this::checkLeader, PERIOD.toNanos(), TimeUnit.NANOSECONDS);
         }
       } catch (RejectedExecutionException e) {
         LOG.debug("the server stops, and ends the call", e);

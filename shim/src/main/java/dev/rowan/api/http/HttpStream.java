@@ -49,9 +49,9 @@ final class HttpStream implements Responder {
   private boolean bodyEnded;
   private boolean answerBegun;
 
-  /** Whether the answer has no body, whatever its length is said to be. */
   private @Nullable ChannelFuture lastWrite;
 
+  /** Whether the answer has no body, whatever its Content-Length says. */
   private boolean headersOnly;
 
   HttpStream(

@@ -57,10 +57,10 @@ public final class LoopbackConsole implements AutoCloseable {
    * @throws IOException if the port is taken
    */
   public static LoopbackConsole open(int port, Supplier<Channel> server) throws IOException {
-    Doorman doorman = new Doorman();
+    BrowserSession browser = new BrowserSession();
     Gateway gateway = new Gateway(new Reads(server), MESSAGE_BYTES_MAX, Runnable::run);
     HttpOrigins access = new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), () -> false);
-    HttpPipeline pipeline = new HttpPipeline(Site.behind(doorman, gateway, access));
+    HttpPipeline pipeline = new HttpPipeline(Site.behind(browser, gateway, access));
     EventLoops loops = EventLoops.open();
     ChannelFuture bound =
         new ServerBootstrap()
@@ -81,7 +81,7 @@ public final class LoopbackConsole implements AutoCloseable {
     }
     int chosen = ((InetSocketAddress) bound.channel().localAddress()).getPort();
     return new LoopbackConsole(
-        loops, URI.create("http://" + HOST + ":" + chosen + doorman.entrance()));
+        loops, URI.create("http://" + HOST + ":" + chosen + browser.entrance()));
   }
 
   /** The address with the token. */

@@ -47,10 +47,10 @@ record Route(
         && !head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
       return malformed("400 Bad Request: no Host header");
     }
-    Doorman doorman = site.doorman();
-    String admitted = doorman == null ? path : doorman.admit(path, headers);
+    BrowserSession browser = site.browser();
+    String admitted = browser == null ? path : browser.admit(path, headers);
     return admitted == null
-        ? fixed(Objects.requireNonNull(doorman).answer(query), null)
+        ? fixed(Objects.requireNonNull(browser).answer(query), null)
         : of(site, head, admitted, query, ctx);
   }
 

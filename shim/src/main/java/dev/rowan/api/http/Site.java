@@ -12,7 +12,7 @@ public final class Site {
   private final @Nullable Gateway gateway;
   private final @Nullable Console console;
   private final @Nullable HttpOrigins access;
-  private final @Nullable Doorman doorman;
+  private final @Nullable BrowserSession browser;
 
   private Site(
       Map<String, Page> pages,
@@ -20,8 +20,8 @@ public final class Site {
       @Nullable Gateway gateway,
       @Nullable Console console,
       @Nullable HttpOrigins access,
-      @Nullable Doorman doorman) {
-    this.doorman = doorman;
+      @Nullable BrowserSession browser) {
+    this.browser = browser;
     this.pages = Map.copyOf(pages);
     this.elsewhere = elsewhere;
     this.gateway = gateway;
@@ -56,12 +56,12 @@ public final class Site {
   }
 
   /** The site of {@code rowan console}. */
-  static Site behind(Doorman doorman, Gateway gateway, HttpOrigins access) {
-    return new Site(Map.of(), NOT_FOUND, gateway, new Console(), access, doorman);
+  static Site behind(BrowserSession browser, Gateway gateway, HttpOrigins access) {
+    return new Site(Map.of(), NOT_FOUND, gateway, new Console(), access, browser);
   }
 
-  @Nullable Doorman doorman() {
-    return doorman;
+  @Nullable BrowserSession browser() {
+    return browser;
   }
 
   @Nullable Gateway gateway() {

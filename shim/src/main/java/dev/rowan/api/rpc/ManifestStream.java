@@ -103,7 +103,7 @@ final class ManifestStream {
     if (left != null) {
       send(left, granted);
     }
-    if (goesOn()) {
+    if (hasNextPiece()) {
       runPiece();
     }
   }
@@ -111,7 +111,7 @@ final class ManifestStream {
   /**
    * Whether another piece follows now. If not, {@link #resume} or {@link #cancel} does the rest.
    */
-  private synchronized boolean goesOn() {
+  private synchronized boolean hasNextPiece() {
     running = !done && (call.isReady() || call.isCancelled());
     return running;
   }

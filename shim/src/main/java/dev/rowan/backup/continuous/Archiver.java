@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The work of a continuous backup, in three steps that {@link Backups} repeats on a thread each.
- * {@link #archiveChanges} uploads a segment, and {@link #beat} a sign of life. {@link #keepUp} does
- * whatever takes longer: snapshots, the retention and drills. None throws: a failure goes to the
- * {@link BackupStatus}.
+ * {@link #archiveChanges} uploads a segment, and {@link #beat} a sign of life. {@link
+ * #maintainGenerations} does whatever takes longer: snapshots, the retention and drills. None
+ * throws: a failure goes to the {@link BackupStatus}.
  */
 final class Archiver {
 
@@ -56,11 +56,11 @@ final class Archiver {
   private final Store store;
   private final Archive archive;
   private final Clocks clocks;
-  private final Seat seat;
+  private final WriterRole role;
   private final BackupStatus status;
   private final Heartbeat heartbeat;
   private final Fence fence;
-  private final Driller driller;
+  private final DrillRunner drillRunner;
   private final Checks checks;
 
   private final Due snapshot;
@@ -68,7 +68,7 @@ final class Archiver {
   private final Due drill;
   private final Due fenceCheck;
 
-  /** The newest generation that is ready. Set by {@link #keepUp}. */
+  /** The newest generation that is ready. Set by {@link #maintainGenerations}. */
   private volatile @Nullable GenerationWriter newest;
 
   /** The generation that got the last segment. Guarded by this object. */
@@ -77,10 +77,10 @@ final class Archiver {
   /** Checks in a row that could not read the bucket. Guarded by this object. */
   private int failedChecks;
 
-  /** The number of the last claim. Used by keepUp. */
+  /** The number of the last claim. Used by maintainGenerations. */
   private long claimed;
 
-  /** Whether the wait for another writer was logged. Used by keepUp. */
+  /** Whether the wait for another writer was logged. Used by maintainGenerations. */
   private boolean waited;
 
   private volatile boolean stopping;
@@ -95,18 +95,18 @@ final class Archiver {
       Archive archive,
       BackupConfig config,
       Clocks clocks,
-      Seat seat,
+      WriterRole role,
       Runnable writeSoon) {
     this.store = store;
     this.archive = archive;
     this.clocks = clocks;
-    this.seat = seat;
-    status = new BackupStatus(clocks, seat.leads());
+    this.role = role;
+    status = new BackupStatus(clocks, role.leads());
     heartbeat = new Heartbeat(archive, clocks);
     shared =
         new GenerationWriter.Shared(store, archive, config, clocks, status, heartbeat, writeSoon);
-    fence = new Fence(shared, seat);
-    driller = new Driller(shared, (_, _) -> checkRunning());
+    fence = new Fence(shared, role);
+    drillRunner = new DrillRunner(shared, (_, _) -> checkRunning());
     checks = new Checks(shared, retryPause(config));
     snapshot = new Due(clocks);
     retention = new Due(clocks);
@@ -170,7 +170,7 @@ final class Archiver {
       return true;
     }
     // A former leader ends its generation with what it has. All of that is committed.
-    boolean last = !seat.isLeading();
+    boolean last = !role.isLeading();
     boolean written = attempt(BackupTask.SEGMENT, () -> write(writer));
     if (last) {
       writer.end();
@@ -193,7 +193,7 @@ final class Archiver {
       if (unchecked != null) {
         if (++failedChecks >= FAILED_CHECKS_MAX) {
           failedChecks = 0;
-          writer.doubt();
+          writer.requestReplacement();
         }
         throw unchecked;
       }
@@ -234,7 +234,7 @@ final class Archiver {
     if (stopping && !heartbeat.isHolding()) {
       return;
     }
-    if (!seat.isLeading() && !isWriting()) {
+    if (!role.isLeading() && !isWriting()) {
       var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
     } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
       var _ =
@@ -251,19 +251,19 @@ final class Archiver {
   void yieldToQuota() {
     GenerationWriter writer = newest;
     if (writer != null && store.isNearQuota()) {
-      writer.shorten();
+      writer.shortenHold();
     }
   }
 
   /** Does the long work that is due. */
-  void keepUp() {
+  void maintainGenerations() {
     if (!tried(BackupTask.SNAPSHOT, fence::begin)) {
       return;
     }
     if (checks.isPermissionsDue()) {
       var _ = attempt(BackupTask.PERMISSIONS, checks::permissions);
     }
-    if (!seat.isLeading()) {
+    if (!role.isLeading()) {
       follow();
       return;
     }
@@ -281,7 +281,8 @@ final class Archiver {
     if (drill.isDue()) {
       drill.after(FENCE_PERIOD);
       var _ =
-          tried(BackupTask.DRILL, () -> drill.after(driller.run(current, this::archiveChanges)));
+          tried(
+              BackupTask.DRILL, () -> drill.after(drillRunner.run(current, this::archiveChanges)));
     }
   }
 
@@ -388,7 +389,7 @@ final class Archiver {
       drill.after(shared.config().interval().multipliedBy(DRILL_AFTER_INTERVALS));
     } else {
       before.end();
-      driller.setEnded(before);
+      drillRunner.setEnded(before);
       drill.after(Duration.ZERO);
     }
     shared.writeSoon().run();
@@ -464,8 +465,8 @@ final class Archiver {
   /** Uploads the last changes, and says that the archive is free. Returns whether it has them. */
   boolean finish() {
     stopping = true;
-    boolean whole = archiveChanges() && (isWriting() || !seat.isLeading());
-    Pulse.State state = seat.shared() ? Pulse.State.YIELDED : Pulse.State.STOPPED;
+    boolean whole = archiveChanges() && (isWriting() || !role.isLeading());
+    Pulse.State state = role.shared() ? Pulse.State.YIELDED : Pulse.State.STOPPED;
     var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));
     return whole;
   }

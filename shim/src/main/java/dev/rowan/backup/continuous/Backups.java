@@ -53,12 +53,12 @@ public final class Backups implements AutoCloseable {
             archive,
             config,
             Clocks.SYSTEM,
-            Seat.of(store, endpoint),
+            WriterRole.of(store, endpoint),
             segmentWanted::release);
     this.config = config;
     pulses = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
-    upkeep = host.named("rowan-generations", () -> run(this::keepUp, host));
+    upkeep = host.named("rowan-generations", () -> run(this::maintainGenerations, host));
     // A call of the bucket may ignore an interrupt.
     segments.setDaemon(true);
     upkeep.setDaemon(true);
@@ -118,10 +118,10 @@ public final class Backups implements AutoCloseable {
     }
   }
 
-  private void keepUp() throws InterruptedException {
+  private void maintainGenerations() throws InterruptedException {
     Duration period = Comparators.min(config.interval(), UPKEEP_PERIOD);
     do {
-      archiver.keepUp();
+      archiver.maintainGenerations();
       await(upkeepWanted, period);
     } while (!upkeepEnds);
   }

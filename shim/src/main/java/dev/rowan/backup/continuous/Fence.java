@@ -39,14 +39,14 @@ final class Fence {
   /** Of the last attempt to claim. */
   private long number;
 
-  Fence(GenerationWriter.Shared shared, Seat seat) {
+  Fence(GenerationWriter.Shared shared, WriterRole role) {
     this.store = shared.store();
     this.archive = shared.archive();
     this.config = shared.config();
     this.heartbeat = shared.heartbeat();
-    this.succession = new Succession(store, archive, heartbeat.writer, seat.shared());
+    this.succession = new Succession(store, archive, heartbeat.writer, role.shared());
     this.liveness = new Liveness(config, shared.clocks());
-    this.place = seat.place();
+    this.place = role.place();
   }
 
   /**

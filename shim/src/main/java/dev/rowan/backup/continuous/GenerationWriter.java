@@ -214,7 +214,7 @@ final class GenerationWriter {
   }
 
   /** Asks for a new generation, because this one can't be checked. It takes segments until then. */
-  void doubt() {
+  void requestReplacement() {
     doubted = true;
   }
 
@@ -240,7 +240,7 @@ final class GenerationWriter {
   }
 
   /** Lets pruning continue within seconds, with or without a segment. */
-  void shorten() {
+  void shortenHold() {
     hold.shorten();
   }
 

@@ -97,7 +97,7 @@ public final class ResourcePaths {
   public static Set<String> namesIn(String definition) {
     JsonObject tree;
     try {
-      tree = Trees.of(definition);
+      tree = MappingParser.parse(definition);
     } catch (LimitException e) {
       return Set.of();
     }

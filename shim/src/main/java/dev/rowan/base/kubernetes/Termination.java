@@ -23,7 +23,7 @@ public final class Termination {
   public void add(String yaml) {
     JsonObject tree;
     try {
-      tree = Trees.of(yaml);
+      tree = MappingParser.parse(yaml);
     } catch (LimitException e) {
       return;
     }

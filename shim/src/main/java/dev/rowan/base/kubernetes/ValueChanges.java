@@ -96,7 +96,7 @@ public final class ValueChanges {
 
   /** A value that isn't a mapping is a single field. */
   static JsonElement fields(String text) {
-    JsonObject tree = Trees.of(text);
+    JsonObject tree = MappingParser.parse(text);
     return tree == null ? new JsonPrimitive(text) : tree;
   }
 

@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.rowan.base.kubernetes.ControlCharacters;
 import dev.rowan.base.kubernetes.LimitException;
-import dev.rowan.base.kubernetes.Trees;
+import dev.rowan.base.kubernetes.MappingParser;
 import dev.rowan.base.kubernetes.Undecoded;
 import dev.rowan.base.kubernetes.ValueChanges;
 import dev.rowan.proto.mvccpb.KeyValue;
@@ -125,7 +125,7 @@ interface RowPrinter {
       JsonObject tree = null;
       String undecoded = "";
       try {
-        tree = text.startsWith("apiVersion:") ? Trees.of(text) : null;
+        tree = text.startsWith("apiVersion:") ? MappingParser.parse(text) : null;
         undecoded = tree == null ? "" : Undecoded.comments(text);
       } catch (LimitException e) {
         undecoded = "# The value is text, because " + e.getMessage() + ".\n";

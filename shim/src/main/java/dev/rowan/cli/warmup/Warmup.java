@@ -1,7 +1,7 @@
 package dev.rowan.cli.warmup;
 
+import dev.rowan.cli.CollectionTrigger;
 import dev.rowan.cli.CommandLine;
-import dev.rowan.cli.HeapCare;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Signals;
@@ -65,7 +65,7 @@ public final class Warmup {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
       InitialLogging.claim();
-      HeapCare.start();
+      CollectionTrigger.start();
       commandLine();
       var certificates = new WarmupCertificates(directory.resolve("tls"));
       certificates.make();

@@ -170,7 +170,7 @@ public final class ClientPort implements AutoCloseable {
 
   private static void checkUnix(ListenAddress address) throws StartException {
     if (address.unix()) {
-      UnixSocket.makeWay(address);
+      UnixSocket.removeStale(address);
     }
   }
 

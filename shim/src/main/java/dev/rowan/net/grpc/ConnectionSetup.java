@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of one address may be.
+ * The protocols that one listening address accepts.
  *
  * @param plain whether connections without TLS are allowed
  * @param tls for connections with TLS; null if they are not allowed

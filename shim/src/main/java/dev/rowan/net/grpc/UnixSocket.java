@@ -13,9 +13,9 @@ final class UnixSocket {
    *
    * @throws StartException if another process listens there, or if the file is not a socket
    */
-  static void makeWay(ListenAddress address) throws StartException {
+  static void removeStale(ListenAddress address) throws StartException {
     try {
-      SocketFiles.makeWay(address.path());
+      SocketFiles.removeStale(address.path());
     } catch (IOException e) {
       throw address.cannotListen(e);
     }

@@ -62,7 +62,7 @@ public final class LogPoller implements AutoCloseable {
       while (!stopping) {
         long position = revisionLog.awaitAppend(pause(System.nanoTime() - foundNanos));
         if (position == SharedLog.NO_NOTIFICATION) {
-          ask();
+          pollHead();
         } else {
           sequencer.grace().headReceived();
           notifiedNanos = System.nanoTime();
@@ -85,7 +85,7 @@ public final class LogPoller implements AutoCloseable {
     return Duration.ofNanos(Math.clamp(pause, PAUSE_MIN.toNanos(), PAUSE_MAX.toNanos()));
   }
 
-  private void ask() {
+  private void pollHead() {
     try {
       sequencer.grace().headRequested();
       long position = positionToReach(sequencer.head(), revisionLog.head());

@@ -74,7 +74,7 @@ final class LogReader {
     unread = null;
     if (changes != null && changes.head().position() != state.head().position()) {
       noteContention();
-      readOn(changes);
+      applyFrom(changes);
     }
   }
 
@@ -113,7 +113,7 @@ final class LogReader {
 
   private void catchUp() throws LogException {
     try {
-      readOn(revisionLog.changesSince(state.head(), SYNC_ROWS_MAX));
+      applyFrom(revisionLog.changesSince(state.head(), SYNC_ROWS_MAX));
     } catch (LogException.Pruned e) {
       log.atWarn()
           .addKeyValue("reason", e.getMessage())
@@ -129,7 +129,7 @@ final class LogReader {
   }
 
   /** Applies a page and reads the following ones. */
-  private void readOn(CommitLog.Changes first) throws LogException {
+  private void applyFrom(CommitLog.Changes first) throws LogException {
     apply(first);
     CommitLog.Changes read = first;
     while (read.more()) {

@@ -159,7 +159,7 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  /** Rejects expired reads, as {@link Deadlines.Calls}. */
+  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     return TimedCall.failLate(all(), nowNanos);
   }
@@ -226,10 +226,10 @@ public final class ReadGate implements AutoCloseable {
       retryLater(reads);
       return;
     }
-    reads.stream().collect(groupingBy(w -> w.home)).forEach(this::sendHome);
+    reads.stream().collect(groupingBy(w -> w.home)).forEach(this::runOnLoop);
   }
 
-  private void sendHome(Executor home, List<Waiting> reads) {
+  private void runOnLoop(Executor home, List<Waiting> reads) {
     try {
       home.execute(() -> runAll(reads));
     } catch (RejectedExecutionException e) {

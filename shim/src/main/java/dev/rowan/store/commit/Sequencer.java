@@ -312,7 +312,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return backlog.size();
   }
 
-  /** Rejects expired commands, which may still be committed. See {@link Deadlines.Calls}. */
+  /** Rejects expired commands, which may still be committed. See {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     long forwarded = forwarding.rejectLate(nowNanos);
     long queued = TimedCall.failLate(backlog.waiting(), nowNanos);

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * call is about to time out. Runs on the timer thread.
  */
 public final class Deadlines {
-  /** {@link Calls#rejectLate} returns it if no call waits. */
+  /** {@link WaitingCalls#rejectLate} returns it if no call waits. */
   public static final long NONE = Long.MAX_VALUE;
 
   /** Shortest time between two checks. A call is rejected at most so much too late. */
@@ -18,10 +18,10 @@ public final class Deadlines {
   /** Longest time between two checks: less than any request's timeout. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
-  private final List<Calls> all = new CopyOnWriteArrayList<>();
+  private final List<WaitingCalls> all = new CopyOnWriteArrayList<>();
 
   /** Calls that wait somewhere. */
-  public interface Calls {
+  public interface WaitingCalls {
     /**
      * Rejects the calls whose deadline has passed.
      *
@@ -30,14 +30,14 @@ public final class Deadlines {
     long rejectLate(long nowNanos);
   }
 
-  public void add(Calls calls) {
+  public void add(WaitingCalls calls) {
     all.add(calls);
   }
 
   /** Rejects the calls that are late at a time. Returns the pause until the next check. */
   public Duration check(long nowNanos) {
     long next = NONE;
-    for (Calls calls : all) {
+    for (WaitingCalls calls : all) {
       next = Math.min(next, calls.rejectLate(nowNanos));
     }
     return Duration.ofNanos(Math.clamp(next, PRECISION.toNanos(), PAUSE_MAX.toNanos()));

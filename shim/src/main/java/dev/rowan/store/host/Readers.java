@@ -64,7 +64,7 @@ public final class Readers {
     }
   }
 
-  /** Rejects expired reads, as {@link Deadlines.Calls}. */
+  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     return TimedCall.failLate(waiting, nowNanos);
   }

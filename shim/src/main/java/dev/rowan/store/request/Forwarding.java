@@ -60,7 +60,7 @@ public interface Forwarding {
   /** The index is published at a position of the log. On the sequencer's thread. */
   void published(long position);
 
-  /** Rejects expired commands, as {@link Deadlines.Calls}. */
+  /** Rejects expired commands, as {@link Deadlines.WaitingCalls}. */
   long rejectLate(long nowNanos);
 
   /** Commands that were accepted and aren't answered yet. */

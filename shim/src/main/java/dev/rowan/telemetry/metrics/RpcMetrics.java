@@ -211,7 +211,7 @@ public final class RpcMetrics implements CallTracers {
       long nanos = System.nanoTime() - startNanos;
       method.ended(code(status), nanos / NANOS_PER_SECOND);
       if (slow.isSlowCall(nanos) && method.unary()) {
-        slow.tellCall(
+        slow.logSlowCall(
             "/" + method.labels()[1] + "/" + method.labels()[2],
             status.getCode(),
             nanos,

@@ -82,7 +82,7 @@ final class SlowWork {
    * @param remote the client's address, if known
    * @param requestBytes -1 if unknown
    */
-  void tellCall(
+  void logSlowCall(
       String method,
       Status.Code code,
       long nanos,
@@ -107,7 +107,7 @@ final class SlowWork {
     if (isSlowCommit(nanos)) {
       LoggingEventBuilder line = applies.next();
       if (line != null) {
-        tellApply(
+        logSlowApply(
             line.addKeyValue("requests", requests).addKeyValue("rows", rows), nanos, "batch ");
       }
     }
@@ -118,12 +118,12 @@ final class SlowWork {
     if (isSlowCommit(nanos)) {
       LoggingEventBuilder line = applies.next();
       if (line != null) {
-        tellApply(line, nanos, "member's file ");
+        logSlowApply(line, nanos, "member's file ");
       }
     }
   }
 
-  private void tellApply(LoggingEventBuilder line, long nanos, String prefix) {
+  private void logSlowApply(LoggingEventBuilder line, long nanos, String prefix) {
     line.addKeyValue("took", text(nanos))
         .addKeyValue("expected-duration", text(applyNanos))
         .addKeyValue("prefix", prefix)

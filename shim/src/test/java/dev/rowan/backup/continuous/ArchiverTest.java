@@ -217,7 +217,7 @@ final class ArchiverTest extends BackedUpStores {
     machine.put("a", "1");
     machine.put("a", "2");
 
-    machine.archiver.keepUp();
+    machine.archiver.maintainGenerations();
 
     assertThat(generations()).containsExactly(1L, 2L);
     assertThat(restored(revision(2)).row("a").value().toStringUtf8()).isEqualTo("1");
@@ -279,18 +279,18 @@ final class ArchiverTest extends BackedUpStores {
             archive().open(),
             config(disk("a")),
             clocks,
-            new Seat(() -> false, true, 0),
+            new WriterRole(() -> false, true, 0),
             () -> {});
     for (int i = 0; i < 20; i++) {
       leader.tick();
-      follower.keepUp();
+      follower.maintainGenerations();
     }
     assertThat(follower.status().error(BackupTask.WRITER)).isNull();
 
     pass(Duration.ofMinutes(1));
-    follower.keepUp();
+    follower.maintainGenerations();
     pass(Duration.ofMinutes(2));
-    follower.keepUp();
+    follower.maintainGenerations();
 
     assertThat(follower.status().error(BackupTask.WRITER)).contains("no instance writes");
   }

@@ -213,7 +213,7 @@ abstract class BackedUpStores {
               archive,
               config(disk),
               clocks,
-              new Seat(() -> true, false, disk.hashCode()),
+              new WriterRole(() -> true, false, disk.hashCode()),
               () -> {});
       run(new Command.BeginTerm(store.identity().term()));
     }
@@ -222,7 +222,7 @@ abstract class BackedUpStores {
     void tick() {
       pass(INTERVAL);
       var _ = archiver.archiveChanges();
-      archiver.keepUp();
+      archiver.maintainGenerations();
       archiver.beat();
     }
 

@@ -168,7 +168,7 @@ final class FenceTest extends BackedUpStores {
     copy.put("a", "of the copy");
     for (int i = 0; i < 20; i++) {
       live.tick();
-      copy.archiver.keepUp();
+      copy.archiver.maintainGenerations();
     }
     assertThat(copy.error(BackupTask.SNAPSHOT)).contains("another store that runs");
     assertThat(generations()).containsExactly(1L);

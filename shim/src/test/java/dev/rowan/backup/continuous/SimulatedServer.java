@@ -88,9 +88,9 @@ final class SimulatedServer {
 
   private Archiver instance(int number) {
     long place = world.shared ? 0 : Objects.hash(disk, world.boots);
-    Seat seat = new Seat(() -> leader == number, world.shared, place);
+    WriterRole role = new WriterRole(() -> leader == number, world.shared, place);
     return new Archiver(
-        store, world.archive(link), world.config(disk), world.clocks(), seat, () -> {});
+        store, world.archive(link), world.config(disk), world.clocks(), role, () -> {});
   }
 
   static Restoring restoring(World world, Endpoint disk) {
@@ -110,7 +110,7 @@ final class SimulatedServer {
   void tick() {
     for (Archiver instance : instances) {
       var _ = instance.archiveChanges();
-      instance.keepUp();
+      instance.maintainGenerations();
       instance.beat();
     }
   }

@@ -110,8 +110,9 @@ class YamlPrinterTest {
   /** Go's library writes these escapes, which Rowan doesn't. */
   @Test
   void yamlOfKubeApiserverIsRead() {
-    assertThat(Trees.of("a: \"\\N\\_\\U0001F600\"\nb: [12e5678, 1e+06, '1', null]\n"))
-        .isEqualTo(Trees.of("{\"a\":\"\u0085\u00a0😀\",\"b\":[\"12e5678\",1e6,\"1\",null]}"));
+    assertThat(MappingParser.parse("a: \"\\N\\_\\U0001F600\"\nb: [12e5678, 1e+06, '1', null]\n"))
+        .isEqualTo(
+            MappingParser.parse("{\"a\":\"\u0085\u00a0😀\",\"b\":[\"12e5678\",1e6,\"1\",null]}"));
   }
 
   @Test
@@ -142,7 +143,7 @@ class YamlPrinterTest {
         {"%s": {"b": 1}, "x\\ny": [[1, {"c": []}], {}], "z": [null, true, 1.50, 1e21]}
         """
             .formatted("k".repeat(140));
-    JsonElement tree = Objects.requireNonNull(Trees.of(json));
+    JsonElement tree = Objects.requireNonNull(MappingParser.parse(json));
 
     Map<?, ?> read = load(YamlPrinter.print((JsonObject) tree));
 

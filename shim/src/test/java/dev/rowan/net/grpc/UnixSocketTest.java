@@ -34,7 +34,8 @@ class UnixSocketTest {
   void aNamedPipeStays() throws Exception {
     Exec.output("mkfifo", path().toString());
 
-    assertThatThrownBy(() -> UnixSocket.makeWay(address())).hasMessageContaining("is no socket");
+    assertThatThrownBy(() -> UnixSocket.removeStale(address()))
+        .hasMessageContaining("is no socket");
     UnixSocket.remove(address());
 
     assertThat(path()).exists();
@@ -49,7 +50,7 @@ class UnixSocketTest {
     try {
       theirs.bind(new DomainSocketAddress(path().toString()));
 
-      assertThatThrownBy(() -> UnixSocket.makeWay(address()))
+      assertThatThrownBy(() -> UnixSocket.removeStale(address()))
           .hasMessageContaining("another process may use the socket");
 
       assertThat(path()).exists();

@@ -56,7 +56,7 @@ class SlowWorkTest {
   void callIsToldInEtcdsWords() {
     InetSocketAddress remote = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 4711);
 
-    slow.tellCall(RANGE, Status.Code.OK, millis(1_250), remote, 7, 4_096);
+    slow.logSlowCall(RANGE, Status.Code.OK, millis(1_250), remote, 7, 4_096);
 
     ILoggingEvent line = only();
     assertThat(line.getLevel()).isEqualTo(Level.WARN);
@@ -98,14 +98,14 @@ class SlowWorkTest {
   @Test
   void stormIsOneLineASecondOfEachKind() {
     for (int i = 0; i < 1_000; i++) {
-      slow.tellCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
+      slow.logSlowCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
       slow.committed(millis(400), 1, 1);
     }
     assertThat(lines.list).hasSize(2);
 
     clock.addAndGet(SlowWork.PAUSE.toNanos());
-    slow.tellCall(RANGE, Status.Code.CANCELLED, millis(400), null, -1, 0);
-    slow.tellCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
+    slow.logSlowCall(RANGE, Status.Code.CANCELLED, millis(400), null, -1, 0);
+    slow.logSlowCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
 
     assertThat(lines.list).hasSize(3);
     assertThat(fields(lines.list.getLast()))

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * one is also restored and compared with the store: one that has just ended, or else the current
  * one. Used by one thread; blocks.
  */
-final class Driller {
+final class DrillRunner {
 
-  private static final Logger log = LoggerFactory.getLogger(Driller.class);
+  private static final Logger log = LoggerFactory.getLogger(DrillRunner.class);
 
   /** Longest time between two looks at the record. */
   private static final Duration LOOK_MAX = Duration.ofHours(1);
@@ -42,7 +42,7 @@ final class Driller {
   /**
    * @param progress ends a drill by throwing
    */
-  Driller(GenerationWriter.Shared shared, Progress progress) {
+  DrillRunner(GenerationWriter.Shared shared, Progress progress) {
     this.shared = shared;
     this.archive = shared.archive();
     this.progress = progress;

@@ -17,12 +17,12 @@ import java.util.function.BooleanSupplier;
  * @param place identifies an unshared store's file while its machine runs; otherwise 0. Only one
  *     process can serve a file, so an earlier writer in the same place has ended
  */
-record Seat(BooleanSupplier leads, boolean shared, long place) {
+record WriterRole(BooleanSupplier leads, boolean shared, long place) {
 
-  static Seat of(Store store, Endpoint endpoint) {
+  static WriterRole of(Store store, Endpoint endpoint) {
     boolean shared = store.isShared();
     long place = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? place(file) : 0;
-    return new Seat(store.leadership()::leads, shared, place);
+    return new WriterRole(store.leadership()::leads, shared, place);
   }
 
   private static long place(Path file) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * trades a token for a cookie, once. Browsers send a host's cookies to all of its ports. So the
  * site and its cookie also have a random path, which other local servers don't know. Any thread.
  */
-final class Doorman {
+final class BrowserSession {
   private static final String COOKIE = "rowan-console";
   private static final String TOKEN = "token";
   private static final int SECRET_BYTES = 16;

@@ -7,16 +7,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class HeapCareTest {
+class CollectionTriggerTest {
   private static final long MB = 1L << 20;
 
   private final AtomicLong used = new AtomicLong();
   private final AtomicInteger collections = new AtomicInteger();
-  private final HeapCare care = new HeapCare(used::get, collections::incrementAndGet);
+  private final CollectionTrigger trigger =
+      new CollectionTrigger(used::get, collections::incrementAndGet);
 
   private int collectionsAt(long megabytes) {
     used.set(megabytes * MB);
-    care.check();
+    trigger.check();
     return collections.get();
   }
 
@@ -50,8 +51,8 @@ class HeapCareTest {
   @Test
   void aHeapThatChangesIsCheckedSooner() {
     used.set(10 * MB);
-    Duration busy = care.check();
+    Duration busy = trigger.check();
 
-    assertThat(care.check()).isGreaterThan(busy);
+    assertThat(trigger.check()).isGreaterThan(busy);
   }
 }

@@ -6,15 +6,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Parses JSON or YAML within the limits for a stored value. */
-public final class Trees {
-  private Trees() {}
+public final class MappingParser {
+  private MappingParser() {}
 
   /**
    * The fields of a mapping in JSON or YAML; null if the text is something else.
    *
    * @throws LimitException if the text is beyond a limit
    */
-  public static @Nullable JsonObject of(String text) {
+  public static @Nullable JsonObject parse(String text) {
     Budget.requireDecodable(text.length());
     ByteString bytes = ByteString.copyFromUtf8(text);
     try {

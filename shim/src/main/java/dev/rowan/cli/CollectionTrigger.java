@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * is full, and on a busy machine the heap has grown to several times its usual size by then. Runs
  * on a thread of its own.
  */
-public final class HeapCare {
+public final class CollectionTrigger {
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
   /** The period while the old generation changes. A busy server fills it within seconds. */
@@ -33,12 +33,10 @@ public final class HeapCare {
   private long lastBytes;
 
   /**
-   * Cares for a heap.
-   *
    * @param usedBytes of the old generation
    * @param collect collects
    */
-  HeapCare(LongSupplier usedBytes, Runnable collect) {
+  CollectionTrigger(LongSupplier usedBytes, Runnable collect) {
     this.usedBytes = usedBytes;
     this.collect = collect;
   }
@@ -47,8 +45,9 @@ public final class HeapCare {
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("G1 Old Gen") && collectsConcurrently()) {
-        HeapCare care = new HeapCare(() -> pool.getUsage().getUsed(), System::gc);
-        care.repeat(
+        CollectionTrigger trigger =
+            new CollectionTrigger(() -> pool.getUsage().getUsed(), System::gc);
+        trigger.repeat(
             Executors.newSingleThreadScheduledExecutor(
                 Thread.ofPlatform().name("rowan-collector").daemon().factory()),
             PERIOD);
