@@ -11,6 +11,7 @@ import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,24 @@ final class StartIT {
     } finally {
       endTraining(lock);
     }
+  }
+
+  @Test
+  void jdkThatLacksATuningFlagStillRunsRowan(@TempDir Path folder) throws IOException {
+    String script = Launcher.untrained(folder).toString();
+    Files.writeString(
+        folder.resolve("shim/target/dist/jvm.options"),
+        "-XX:RemovedLimit=1\n",
+        StandardOpenOption.APPEND);
+
+    assertThat(Exec.output(script, "--help"))
+        .containsOnlyOnce("this JDK lacks")
+        .contains("-XX:RemovedLimit=1", "Usage: rowan");
+    assertThat(Exec.output("env", "ROWAN_JAVA_OPTS=-XX:+PrintCommandLineFlags", script, "--help"))
+        .contains("-XX:+ExitOnOutOfMemoryError")
+        .doesNotContain("this JDK lacks");
+    assertThat(Exec.run("env", "ROWAN_JAVA_OPTS=-XX:+Mistyped", script, "--help").output())
+        .contains("Unrecognized VM option");
   }
 
   private static String startWithAWrongFlag(Path script) {
