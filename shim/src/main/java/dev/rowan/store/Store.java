@@ -443,7 +443,7 @@ public final class Store implements AutoCloseable {
     return parts.state.origin();
   }
 
-  /** What the backup has stored with {@link Command.PutMeta}. */
+  /** What the backup had stored when the log was read. */
   public List<MetaRow> backupNotes() {
     return parts.state.backupNotes();
   }

@@ -28,7 +28,7 @@ public final class MissingBackup {
   }
 
   /**
-   * Called once, at the start of a server without a backup. Another instance may begin one later.
+   * Called once, at the start of a server without a backup.
    *
    * @param ended whether the operator has ended the backup. The store then forgets its archive
    */
@@ -73,9 +73,7 @@ public final class MissingBackup {
   private synchronized void check() {
     String url = note().getUrl();
     if (url.isEmpty()) {
-      if (status != null) {
-        status.succeeded(BackupTask.WRITER);
-      }
+
       return;
     }
     if (status == null) {

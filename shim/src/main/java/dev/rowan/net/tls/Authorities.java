@@ -32,9 +32,6 @@ final class Authorities {
   /** Issuers that are tried for one peer. Go's limit. */
   private static final int ISSUERS_MAX = 100;
 
-  /** The extension with the alternative names. */
-  private static final String NAMES = "2.5.29.17";
-
   private final Set<X509Certificate> trusted;
 
   /** Where the certificates come from, for messages. */
@@ -140,7 +137,9 @@ final class Authorities {
   private static boolean isSameParty(X509Certificate one, X509Certificate other) {
     return same(one.getSubjectX500Principal(), other.getSubjectX500Principal())
         && one.getPublicKey().equals(other.getPublicKey())
-        && Arrays.equals(one.getExtensionValue(NAMES), other.getExtensionValue(NAMES));
+        && Arrays.equals(
+            one.getExtensionValue(CertificateNames.EXTENSION),
+            other.getExtensionValue(CertificateNames.EXTENSION));
   }
 
   /** Compares the encodings, as Go does. */

@@ -1,6 +1,5 @@
 package dev.rowan.net.tls;
 
-import dev.rowan.pem.CertificateParts;
 import dev.rowan.pem.Der;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -21,6 +20,9 @@ import java.util.stream.Stream;
  * @param dns host names, which may begin with {@code *.}
  */
 record CertificateNames(List<String> dns, List<InetAddress> addresses) {
+  /** The id of the extension with the names. */
+  static final String EXTENSION = "2.5.29.17";
+
   /** Tags of the kinds of names that Go knows. */
   static final int EMAIL = 0x81;
 
@@ -40,15 +42,13 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
     List<String> dns = new ArrayList<>();
     List<InetAddress> addresses = new ArrayList<>();
     try {
-      for (Extension extension : Extension.all(new CertificateParts(certificate.getEncoded()))) {
-        if (extension.id().equals(Extension.NAMES)) {
-          for (byte[] name : extension.elements()) {
-            switch (Der.tag(name)) {
-              case DNS -> dns.add(text(name));
-              case IP -> addresses.add(InetAddress.getByAddress(Der.value(name)));
-              default -> {}
-            }
-          }
+      byte[] extension = certificate.getExtensionValue(EXTENSION);
+      for (byte[] name :
+          extension == null ? List.<byte[]>of() : Der.children(Der.value(extension))) {
+        switch (Der.tag(name)) {
+          case DNS -> dns.add(text(name));
+          case IP -> addresses.add(InetAddress.getByAddress(Der.value(name)));
+          default -> {}
         }
       }
     } catch (IllegalArgumentException | UnknownHostException e) {
