@@ -343,6 +343,8 @@ class ArchitectureTest {
             "dev.rowan.backup.archive",
             "dev.rowan.backup.continuous",
             "dev.rowan.backup.snapshot")
+        .and()
+        .doNotHaveSimpleName("HistoryExclusions")
         .should()
         .callMethodWhere(
             describe(

@@ -60,7 +60,7 @@ final class SuitesTest {
   }
 
   private static boolean isAbstract(String source) {
-    return Pattern.compile("(?m)^(public )?abstract class ").matcher(source).find();
+    return Pattern.compile("(?m)^(public )?(abstract class|interface) ").matcher(source).find();
   }
 
   private static boolean hasTests(String source) {

@@ -4,18 +4,24 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.Member;
+import dev.rowan.proto.rowanpb.Members;
+import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.quorum.forward.CommandRelay;
 import dev.rowan.quorum.forward.PeerExchange;
 import dev.rowan.quorum.members.LeaderTracker;
 import dev.rowan.quorum.members.Membership;
 import dev.rowan.quorum.members.QuorumMembers;
+import dev.rowan.raft.LogPosition;
+import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
@@ -89,7 +95,7 @@ public final class Quorum {
       firstStart.prepare();
       RaftConfig raft = Bootstrap.raft(config, tls, asking);
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
-        Bootstrap.checkLast(raft, LastMembers.read(file, raft), asking);
+        Bootstrap.checkLast(raft, lastMembers(file, raft), asking);
       }
       Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()));
       boolean joined = false;
@@ -179,10 +185,6 @@ public final class Quorum {
   /** The shared log. Closing it ends this member's part in the quorum until the next start. */
   public QuorumLog log() {
     return log;
-  }
-
-  public long memberId() {
-    return raft.memberId();
   }
 
   /**
@@ -297,5 +299,33 @@ public final class Quorum {
       addresses.values().forEach(own -> own.forEach(address -> tls.expect(address.place())));
     }
     raft.directory().list(addresses);
+  }
+
+  /** Reads the list of members that a stopped member has once all of its log is applied. */
+  private static Members lastMembers(Path file, RaftConfig raft)
+      throws LogException, RaftException, IOException {
+    Note note = QuorumLog.noteIn(file, raft.clusterId());
+    Path received = RaftMembers.received(raft.folder()).orElse(null);
+    Note later = received == null ? note : QuorumLog.noteIn(received, raft.clusterId());
+    if (position(later).index() > position(note).index()) {
+      note = later;
+    }
+    Membership membership = new Membership(List.of());
+    membership.load(note.getMembers());
+    RaftMembers.replay(
+        raft.folder(),
+        new MemberIdentity(raft.clusterId(), raft.memberId()),
+        position(note),
+        (position, proposal) -> {
+          Entry entry = Entry.parseFrom(proposal);
+          if (entry.hasMemberChange()) {
+            membership.apply(entry.getMemberChange());
+          }
+        });
+    return Members.parseFrom(membership.toBytes());
+  }
+
+  private static LogPosition position(Note note) {
+    return note.hasApplied() ? QuorumMachine.position(note) : LogPosition.NONE;
   }
 }

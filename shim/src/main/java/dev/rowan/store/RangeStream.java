@@ -11,7 +11,6 @@ import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.Selection;
-import dev.rowan.store.host.Readers;
 import dev.rowan.store.index.KeyIndexView;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -78,10 +77,9 @@ final class RangeStream {
       running = true;
     }
     try {
-      reads.readers().runPiece(_ -> sendWhileReady(), new FailureOnly());
+      reads.readers().runPiece(this::sendWhileReady, this::fail);
     } catch (EtcdException rejection) {
-      end();
-      call.onError(rejection);
+      fail(rejection);
     }
   }
 
@@ -102,21 +100,9 @@ final class RangeStream {
     }
   }
 
-  /** Ends the stream with an error. */
-  private final class FailureOnly implements Readers.Reply<RangeStreamResponse> {
-    @Override
-    public void onNext(RangeStreamResponse response) {
-      throw new IllegalStateException("chunks go to the call");
-    }
-
-    @Override
-    public void onError(Throwable t) {
-      end();
-      call.onError(t);
-    }
-
-    @Override
-    public void onCompleted() {}
+  private void fail(Throwable error) {
+    end();
+    call.onError(error);
   }
 
   private void sendChunk() throws LogException {

@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -266,27 +267,16 @@ public final class Store implements AutoCloseable {
     submit(
         new Command.LeaseGrant(grant.build()),
         caller,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(LeaseGrantResponse response) {
-            reply.onNext(response);
-          }
-
-          @Override
-          public void onError(Throwable t) {
-            if (t instanceof EtcdException rejection
-                && rejection.error() == EtcdError.LEASE_EXISTS) {
-              grantAnyId(grant, caller, reply);
-            } else {
-              reply.onError(t);
-            }
-          }
-
-          @Override
-          public void onCompleted() {
-            reply.onCompleted();
-          }
-        });
+        Replies.of(
+            response -> Replies.answer(reply, response),
+            t -> {
+              if (t instanceof EtcdException rejection
+                  && rejection.error() == EtcdError.LEASE_EXISTS) {
+                grantAnyId(grant, caller, reply);
+              } else {
+                reply.onError(t);
+              }
+            }));
   }
 
   public void leaseRevoke(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.LogException;
@@ -83,21 +84,7 @@ final class StoreTest {
 
   private static <R> CompletableFuture<R> call(Consumer<StreamObserver<R>> operation) {
     var response = new CompletableFuture<R>();
-    operation.accept(
-        new StreamObserver<>() {
-          @Override
-          public void onNext(R value) {
-            response.complete(value);
-          }
-
-          @Override
-          public void onError(Throwable t) {
-            response.completeExceptionally(t);
-          }
-
-          @Override
-          public void onCompleted() {}
-        });
+    operation.accept(Replies.of(response::complete, response::completeExceptionally));
     return response;
   }
 

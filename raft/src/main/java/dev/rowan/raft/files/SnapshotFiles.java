@@ -10,6 +10,7 @@ import dev.rowan.raft.transport.PeerError;
 import dev.rowan.raft.transport.PeerLink;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerThreads;
+import dev.rowan.support.Digests;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,7 +20,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +85,7 @@ public final class SnapshotFiles implements AutoCloseable {
     final long number;
     final Path file;
     final FileChannel channel;
-    final MessageDigest digest = sha256();
+    final MessageDigest digest = Digests.sha256();
     final AtomicBoolean ended = new AtomicBoolean();
     volatile long usedNanos = System.nanoTime();
 
@@ -116,14 +116,6 @@ public final class SnapshotFiles implements AutoCloseable {
       } catch (IOException e) {
         LOG.warn("a snapshot's file could not be deleted; the next start does it", e);
       }
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError(e);
     }
   }
 
@@ -306,7 +298,7 @@ public final class SnapshotFiles implements AutoCloseable {
     long size = opened.size;
     folder.checkRoomFor(size);
     LOG.atInfo().addKeyValue("bytes", size).log("receiving a copy of the leader's store");
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       for (long at = 0; at < size; ) {

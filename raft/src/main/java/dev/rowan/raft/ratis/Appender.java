@@ -4,6 +4,7 @@ import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.files.Peers;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
@@ -200,8 +201,7 @@ final class Appender extends LogAppenderBase {
     TermIndex previous = getPrevious(first);
     boolean follows = previous != null || first == getFollower().getMatchIndex() + 1 || first == 0;
     long bytesMax = rpc.appendBytesMax(peerId);
-    List<LogEntryProto> entries =
-        follows ? LogEntries.read(getRaftLog(), first, bytesMax) : List.of();
+    List<LogEntryProto> entries = follows ? readEntries(getRaftLog(), first, bytesMax) : List.of();
     if (entries.isEmpty()) {
       // A member whose log ends right before this one's can be compared only with the state.
       long start = getRaftLog().getStartIndex();
@@ -393,5 +393,37 @@ final class Appender extends LogAppenderBase {
   private void pause() {
     commitSent = RaftLog.INVALID_LOG_INDEX;
     silentUntilNanos = System.nanoTime() + heartbeatNanos;
+  }
+
+  /** Reads as many entries as fit into an append; none if the first one was deleted. */
+  private static List<LogEntryProto> readEntries(RaftLog log, long first, long bytesMax)
+      throws IOException {
+    List<LogEntryProto> entries = new ArrayList<>();
+    long bytes = 0;
+    for (long index = first, end = log.getNextIndex(); index < end; index++) {
+      LogEntryProto entry = entry(log, index);
+      bytes += entry == null ? 0 : entry.getSerializedSize() + Long.BYTES;
+      if (entry == null || (bytes > bytesMax && !entries.isEmpty())) {
+        break;
+      }
+      entries.add(entry);
+    }
+    return entries;
+  }
+
+  /** Returns null if the entry was deleted. Fails if its file is missing or damaged. */
+  private static @Nullable LogEntryProto entry(RaftLog log, long index) throws IOException {
+    try {
+      LogEntryProto entry = log.get(index);
+      if (entry != null || index < log.getStartIndex()) {
+        return entry;
+      }
+      throw new IOException("entry " + index + " is missing in its file");
+    } catch (IOException e) {
+      if (index < log.getStartIndex()) {
+        return null;
+      }
+      throw new IOException("Raft's log is damaged at entry " + index + ": " + e.getMessage(), e);
+    }
   }
 }

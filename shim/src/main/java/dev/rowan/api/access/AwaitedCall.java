@@ -1,6 +1,5 @@
 package dev.rowan.api.access;
 
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -36,19 +35,13 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
       Supplier<ServerCall.Listener<Q>> beginning) {
     AwaitedCall<Q> awaited = new AwaitedCall<>();
     gate.accept(
-        new LinearizableRead() {
-          @Override
-          public void run() {
-            if (!call.isCancelled()) {
-              awaited.begin(beginning);
-            }
-          }
-
-          @Override
-          public void reject(EtcdException rejection) {
-            call.close(rejection.error().status(), new Metadata());
-          }
-        });
+        LinearizableRead.of(
+            () -> {
+              if (!call.isCancelled()) {
+                awaited.begin(beginning);
+              }
+            },
+            rejection -> call.close(rejection.error().status(), new Metadata())));
     return awaited;
   }
 

@@ -1,6 +1,7 @@
 package dev.rowan.api.http;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.support.Digests;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -8,8 +9,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -149,12 +148,8 @@ public final class Console {
     }
 
     private static String hash(byte[] content) {
-      try {
-        byte[] hash = MessageDigest.getInstance("SHA-256").digest(content);
-        return HexFormat.of().formatHex(hash, 0, TAG_BYTES);
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every JDK has SHA-256", e);
-      }
+      byte[] hash = Digests.sha256().digest(content);
+      return HexFormat.of().formatHex(hash, 0, TAG_BYTES);
     }
   }
 

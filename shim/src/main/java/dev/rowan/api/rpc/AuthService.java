@@ -5,6 +5,7 @@ import dev.rowan.api.access.JwtKey;
 import dev.rowan.api.access.Passwords;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.authpb.User;
 import dev.rowan.proto.etcdserverpb.AuthDisableRequest;
 import dev.rowan.proto.etcdserverpb.AuthDisableResponse;
@@ -48,6 +49,7 @@ import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.StreamObserver;
 import java.util.Base64;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,45 +141,24 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     store.submit(
         store.authenticator().login(request.getName(), hash),
         Credentials.SERVER,
-        new Issued(request, reply));
+        Replies.of(loggedIn -> issue(loggedIn, request, reply), reply::onError));
   }
 
   /** Answers a login; a JWT is signed on a hashing thread. */
-  private final class Issued implements StreamObserver<AuthCommand.LoggedIn> {
-    private final AuthenticateRequest request;
-    private final StreamObserver<AuthenticateResponse> reply;
-
-    Issued(AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
-      this.request = request;
-      this.reply = reply;
+  private void issue(
+      AuthCommand.LoggedIn loggedIn,
+      AuthenticateRequest request,
+      StreamObserver<AuthenticateResponse> reply) {
+    var response = AuthenticateResponse.newBuilder().setHeader(loggedIn.header());
+    Consumer<String> answer = token -> Replies.answer(reply, response.setToken(token).build());
+    JwtKey key = jwt;
+    if (loggedIn.again()) {
+      onHashing(reply, () -> login(request, reply));
+    } else if (key == null) {
+      answer.accept(loggedIn.token());
+    } else {
+      onHashing(reply, () -> answer.accept(key.sign(request.getName(), loggedIn.authRevision())));
     }
-
-    @Override
-    public void onNext(AuthCommand.LoggedIn loggedIn) {
-      if (loggedIn.again()) {
-        onHashing(reply, () -> login(request, reply));
-      } else if (jwt == null) {
-        answer(loggedIn, loggedIn.token());
-      } else {
-        JwtKey key = jwt;
-        onHashing(
-            reply, () -> answer(loggedIn, key.sign(request.getName(), loggedIn.authRevision())));
-      }
-    }
-
-    private void answer(AuthCommand.LoggedIn loggedIn, String token) {
-      reply.onNext(
-          AuthenticateResponse.newBuilder().setHeader(loggedIn.header()).setToken(token).build());
-      reply.onCompleted();
-    }
-
-    @Override
-    public void onError(Throwable t) {
-      reply.onError(t);
-    }
-
-    @Override
-    public void onCompleted() {}
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.rowan.api.rpc;
 
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
@@ -61,27 +62,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         renewing = true;
       }
       store.leaseKeepAlive(
-          request,
-          Credentials.current(),
-          new StreamObserver<>() {
-            @Override
-            public void onNext(LeaseKeepAliveResponse response) {
-              call.onNext(response);
-            }
-
-            @Override
-            public void onError(Throwable t) {
-              call.onError(t);
-            }
-
-            @Override
-            public void onCompleted() {
-              renewed();
-            }
-          });
+          request, Credentials.current(), Replies.of(this::renewed, call::onError));
     }
 
-    private void renewed() {
+    private void renewed(LeaseKeepAliveResponse response) {
+      call.onNext(response);
       boolean end;
       synchronized (this) {
         renewing = false;

@@ -4,6 +4,7 @@ import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmResponse;
@@ -42,7 +43,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
-    answer(reply, store.status());
+    Replies.answer(reply, store.status());
   }
 
   /** M-2. An etcd process ends when it gets an unknown action. */
@@ -79,7 +80,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             .moveTo(request.getTargetID())
             .whenComplete((moved, rejection) -> {
               if (rejection == null) {
-                answer(reply, MoveLeaderResponse.getDefaultInstance());
+                Replies.answer(reply, MoveLeaderResponse.getDefaultInstance());
               } else {
                 reply.onError(rejection);
               }
@@ -102,11 +103,6 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     } catch (EtcdException rejection) {
       reply.onError(rejection);
     }
-  }
-
-  private static <R> void answer(StreamObserver<R> reply, R response) {
-    reply.onNext(response);
-    reply.onCompleted();
   }
 
   @Override

@@ -67,10 +67,9 @@ final class ManifestStream {
 
   private void runPiece() {
     try {
-      readers.runPiece(_ -> piece(), new FailureOnly());
+      readers.runPiece(this::piece, this::fail);
     } catch (EtcdException rejection) {
-      end();
-      call.onError(rejection);
+      fail(rejection);
     }
   }
 
@@ -128,20 +127,8 @@ final class ManifestStream {
     }
   }
 
-  /** Receives the failure of a piece, which ends the stream. */
-  private final class FailureOnly implements Readers.Reply<HistoryManifestsResponse> {
-    @Override
-    public void onNext(HistoryManifestsResponse response) {
-      throw new IllegalStateException("responses go to the call");
-    }
-
-    @Override
-    public void onError(Throwable rejection) {
-      end();
-      call.onError(rejection);
-    }
-
-    @Override
-    public void onCompleted() {}
+  private void fail(Throwable error) {
+    end();
+    call.onError(error);
   }
 }

@@ -20,7 +20,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -386,5 +388,92 @@ public final class Archive implements AutoCloseable {
   @Override
   public String toString() {
     return url;
+  }
+
+  /**
+   * Writes gzip at its fastest level. Encrypted and compressed values don't shrink, and take the
+   * most time. So after a sample that hardly shrank, it stores some megabytes as they are.
+   */
+  private static final class QuickGzip extends GZIPOutputStream {
+    private static final int BUFFER_BYTES = 1 << 16;
+    private static final long SAMPLE_BYTES = 256L << 10;
+    private static final long STORED_BYTES = 8L << 20;
+
+    /** Size after compression, in percent, above which compression isn't worth its time. */
+    private static final int USELESS_PERCENT = 85;
+
+    private boolean storing;
+    private long readBefore;
+    private long writtenBefore;
+
+    QuickGzip(OutputStream out) throws IOException {
+      super(out, BUFFER_BYTES);
+      def.setLevel(Deflater.BEST_SPEED);
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int from, int length) throws IOException {
+      super.write(bytes, from, length);
+      long read = def.getBytesRead() - readBefore;
+      if (read >= (storing ? STORED_BYTES : SAMPLE_BYTES)) {
+        long written = def.getBytesWritten() - writtenBefore;
+        storing = !storing && written * 100 > read * USELESS_PERCENT;
+        def.setLevel(storing ? Deflater.NO_COMPRESSION : Deflater.BEST_SPEED);
+        readBefore += read;
+        writtenBefore += written;
+      }
+    }
+  }
+
+  /**
+   * A stream that remembers whether it failed. Libraries wrap the exceptions of their source, so
+   * the exception alone doesn't tell a broken download from a damaged object. Not thread safe.
+   */
+  private static final class WatchedStream extends InputStream {
+    private final Source source;
+
+    private @Nullable InputStream in;
+
+    private boolean failed;
+
+    /** Opens the stream at the first read. */
+    interface Source {
+      InputStream open() throws IOException;
+    }
+
+    WatchedStream(Source source) {
+      this.source = source;
+    }
+
+    boolean failed() {
+      return failed;
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      return readNBytes(one, 0, 1) == 0 ? -1 : Byte.toUnsignedInt(one[0]);
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      try {
+        if (in == null) {
+          in = source.open();
+        }
+        int read = in.readNBytes(buffer, offset, length);
+        return read == 0 && length > 0 ? -1 : read;
+      } catch (IOException | RuntimeException e) {
+        failed = true;
+        throw new IOException(Objects.requireNonNullElse(e.getMessage(), "it ends too early"), e);
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (in != null) {
+        in.close();
+      }
+    }
   }
 }

@@ -182,10 +182,6 @@ public final class ArchiveImage implements AutoCloseable {
     }
   }
 
-  public Chain chain() {
-    return chain;
-  }
-
   /** The head of the store at this moment. */
   public Head head() {
     return head;

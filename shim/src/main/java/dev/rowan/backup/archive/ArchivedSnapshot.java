@@ -8,6 +8,7 @@ import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
+import dev.rowan.support.Digests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -70,7 +71,7 @@ public final class ArchivedSnapshot implements AutoCloseable {
 
   /** Copies a stream, and returns its SHA-256. */
   private static ByteString copy(InputStream in, OutputStream out) throws IOException {
-    MessageDigest sha256 = Snapshots.sha256();
+    MessageDigest sha256 = Digests.sha256();
     byte[] buffer = new byte[BUFFER_BYTES];
     for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
       sha256.update(buffer, 0, read);

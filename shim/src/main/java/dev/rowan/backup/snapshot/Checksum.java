@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.support.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -63,7 +64,7 @@ final class Checksum {
 
   /** Computes the SHA-256 of a file's next bytes. */
   private static byte[] digest(FileChannel file, long content) throws IOException {
-    MessageDigest sha256 = Snapshots.sha256();
+    MessageDigest sha256 = Digests.sha256();
     ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
     long left = content;
     while (left > 0) {

@@ -12,6 +12,7 @@ import dev.rowan.store.history.HistoryImage;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.model.HistoryRejection;
 import dev.rowan.store.model.StoreView;
+import dev.rowan.support.Digests;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -142,7 +143,7 @@ public final class Export {
 
   /** Copies the content, and appends its SHA-256. */
   private static void copy(FileChannel spooled, FileChannel out) throws IOException {
-    MessageDigest sha256 = Snapshots.sha256();
+    MessageDigest sha256 = Digests.sha256();
     ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
     long position = 0;
     for (int read = spooled.read(buffer, 0); read >= 0; read = spooled.read(buffer, position)) {

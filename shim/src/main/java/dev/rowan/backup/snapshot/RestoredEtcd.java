@@ -6,6 +6,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.support.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -124,7 +125,7 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
 
   /** Identifies the content. Each member's restore lays the same content out in its own way. */
   long token() throws IOException {
-    MessageDigest sha256 = Snapshots.sha256();
+    MessageDigest sha256 = Digests.sha256();
     BoltReader.Visitor<IOException> hashing =
         (key, value) -> {
           sha256.update(key.asReadOnlyByteBuffer());

@@ -11,7 +11,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
-import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.model.RowChecksum;
 import dev.rowan.store.model.StoreView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -113,7 +113,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
   }
 
   private void write(LogRow row) throws IOException {
-    ByteString value = keyValue(row);
+    ByteString value = RowChecksum.stored(row).toByteString();
     keys.put(RevisionKey.of(row.id(), row.deleted()).encode(), value);
     temp.written(value.size());
     if (row.revision() == revisionWithoutRow) {
@@ -146,18 +146,6 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     }
     // A deletion at the compact revision itself stays, for watches that start there.
     return row.deleted() ? visible != 0 || row.revision() < prunedTo : visible != row.id();
-  }
-
-  private static ByteString keyValue(LogRow row) {
-    KeyValue.Builder kv = KeyValue.newBuilder().setKey(row.key());
-    if (!row.deleted()) {
-      kv.setCreateRevision(row.createRevision())
-          .setModRevision(row.revision())
-          .setVersion(row.version())
-          .setValue(row.value())
-          .setLease(row.leaseId());
-    }
-    return kv.build().toByteString();
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.PruningHold;
+import dev.rowan.support.Digests;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -115,7 +115,7 @@ public final class Snapshots {
   private static void stream(SnapshotCall call, FileChannel file)
       throws IOException, InterruptedException {
     long started = System.nanoTime();
-    MessageDigest sha256 = sha256();
+    MessageDigest sha256 = Digests.sha256();
     long total = file.size();
     long sent = 0;
     call.startTimeFor(total);
@@ -157,13 +157,5 @@ public final class Snapshots {
         .setBlob(blob)
         .setVersion(Version.ETCD_STORAGE)
         .build();
-  }
-
-  public static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
   }
 }

@@ -1,10 +1,10 @@
 package dev.rowan.base.etcd;
 
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.support.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.function.LongSupplier;
 
 /**
@@ -48,18 +48,10 @@ public final class Identity {
    * @param name unique among the store's instances
    */
   public static long memberId(long clusterId, String name) {
-    try {
-      MessageDigest sha1 = MessageDigest.getInstance("SHA-1");
-      sha1.update(ByteBuffer.allocate(Long.BYTES).putLong(0, clusterId));
-      long id = ByteBuffer.wrap(sha1.digest(name.getBytes(StandardCharsets.UTF_8))).getLong();
-      return id == 0 ? 1 : id;
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-1", e);
-    }
-  }
-
-  public long clusterId() {
-    return clusterId;
+    MessageDigest sha1 = Digests.sha1();
+    sha1.update(ByteBuffer.allocate(Long.BYTES).putLong(0, clusterId));
+    long id = ByteBuffer.wrap(sha1.digest(name.getBytes(StandardCharsets.UTF_8))).getLong();
+    return id == 0 ? 1 : id;
   }
 
   public long memberId() {

@@ -3,13 +3,13 @@ package dev.rowan.quorum.forward;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.rowanpb.Answer;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -82,20 +82,7 @@ final class CommandReceiver {
     sequencer.submitHere(
         command,
         caller,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(R response) {
-            answers.put(place, response);
-          }
-
-          @Override
-          public void onError(Throwable rejection) {
-            answers.put(place, rejection);
-          }
-
-          @Override
-          public void onCompleted() {}
-        },
+        Replies.of(response -> answers.put(place, response), error -> answers.put(place, error)),
         atMost);
   }
 

@@ -52,12 +52,6 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
     sequencer.forwardTo(forwarder);
   }
 
-  /** Number of commands of this member's clients that wait for the leader. */
-  public int open() {
-    Serving running = serving;
-    return running == null ? 0 : running.forwarder().waiting();
-  }
-
   @Override
   public synchronized void changed(long term, long leader) {
     leaderId = leader;

@@ -1,9 +1,8 @@
 package dev.rowan.quorum.members;
 
+import dev.rowan.support.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.function.LongPredicate;
@@ -55,10 +54,6 @@ public final class MemberIds {
 
   /** The first 8 bytes of the SHA-1 hash. */
   private static long hash(byte[] of) {
-    try {
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(of)).getLong();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-1", e);
-    }
+    return ByteBuffer.wrap(Digests.sha1().digest(of)).getLong();
   }
 }

@@ -1,9 +1,9 @@
 package dev.rowan.quorum.members;
 
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.PeerUrls;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberAddRequest;
@@ -61,22 +61,11 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
       list(reply);
       return;
     }
-    gate.accept(
-        new LinearizableRead() {
-          @Override
-          public void run() {
-            list(reply);
-          }
-
-          @Override
-          public void reject(EtcdException rejection) {
-            reply.onError(rejection);
-          }
-        });
+    gate.accept(LinearizableRead.of(() -> list(reply), reply::onError));
   }
 
   private void list(StreamObserver<MemberListResponse> reply) {
-    answer(
+    Replies.answer(
         reply,
         MemberListResponse.newBuilder()
             .setHeader(header())
@@ -157,7 +146,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
               if (members == null) {
                 reply.onError(MemberProposals.rejection(rejection));
               } else {
-                answer(reply, response.apply(header(), wire(sorted(members))));
+                Replies.answer(reply, response.apply(header(), wire(sorted(members))));
               }
             });
   }
@@ -182,10 +171,5 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
         .addAllClientURLs(member.getClientUrlsList())
         .setIsLearner(member.getLearner())
         .build();
-  }
-
-  private static <R> void answer(StreamObserver<R> reply, R response) {
-    reply.onNext(response);
-    reply.onCompleted();
   }
 }

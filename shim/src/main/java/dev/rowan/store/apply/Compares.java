@@ -67,18 +67,7 @@ final class Compares {
     if (range.single()) {
       return holdsFor(compare, state.live(range.from()));
     }
-    List<KeyEntry> entries = new ArrayList<>();
-    if (!range.empty()) {
-      state
-          .view()
-          .forEachLive(
-              range.from(),
-              range.to(),
-              (entry, id) -> {
-                entries.add(entry);
-                return true;
-              });
-    }
+    List<KeyEntry> entries = state.live(range);
     if (entries.isEmpty()) {
       return holdsFor(compare, null);
     }

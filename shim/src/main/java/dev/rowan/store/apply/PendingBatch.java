@@ -123,11 +123,6 @@ public final class PendingBatch implements ReadView, AutoCloseable {
     return revision;
   }
 
-  /** The key with the pending changes; null if it has no revisions. It may be deleted. */
-  @Nullable KeyEntry entry(byte[] key) {
-    return index.get(key);
-  }
-
   /** The key with the pending changes; null if it doesn't exist. */
   @Override
   public @Nullable KeyEntry live(byte[] key) {

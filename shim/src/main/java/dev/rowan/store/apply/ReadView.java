@@ -1,9 +1,12 @@
 package dev.rowan.store.apply;
 
+import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The state that compares and ranges read: a published view or a pending batch. */
@@ -16,6 +19,19 @@ public interface ReadView {
 
   /** The live key. */
   @Nullable KeyEntry live(byte[] key);
+
+  /** The live keys of a range, in their order. */
+  default List<KeyEntry> live(KeyRange range) {
+    if (range.single()) {
+      KeyEntry entry = live(range.from());
+      return entry == null ? List.of() : List.of(entry);
+    }
+    List<KeyEntry> entries = new ArrayList<>();
+    if (!range.empty()) {
+      view().forEachLive(range.from(), range.to(), (entry, _) -> entries.add(entry));
+    }
+    return entries;
+  }
 
   KeyIndexView view();
 

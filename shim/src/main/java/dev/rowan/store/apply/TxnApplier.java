@@ -20,7 +20,6 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -244,23 +243,7 @@ public final class TxnApplier {
   private DeleteRangeResponse.Builder apply(DeleteRangeRequest request) throws LogException {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
-    List<KeyEntry> entries = new ArrayList<>();
-    if (range.single()) {
-      KeyEntry entry = pending.live(range.from());
-      if (entry != null) {
-        entries.add(entry);
-      }
-    } else if (!range.empty()) {
-      pending
-          .view()
-          .forEachLive(
-              range.from(),
-              range.to(),
-              (entry, id) -> {
-                entries.add(entry);
-                return true;
-              });
-    }
+    List<KeyEntry> entries = pending.live(range);
     if (request.getPrevKv()) {
       addRows(entries, response);
     }

@@ -2,9 +2,9 @@ package dev.rowan.store.auth;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.support.Digests;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -111,12 +111,8 @@ public final class SimpleTokens {
   }
 
   public static ByteString digest(String token) {
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      return UnsafeByteOperations.unsafeWrap(sha.digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    MessageDigest sha = Digests.sha256();
+    return UnsafeByteOperations.unsafeWrap(sha.digest(token.getBytes(StandardCharsets.UTF_8)));
   }
 
   public boolean shared() {

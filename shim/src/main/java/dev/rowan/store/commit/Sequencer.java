@@ -3,6 +3,7 @@ package dev.rowan.store.commit;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -179,20 +180,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     submit(
         command,
         Caller.INTERNAL,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(R response) {
-            outcome.complete(response);
-          }
-
-          @Override
-          public void onError(Throwable rejection) {
-            outcome.completeExceptionally(rejection);
-          }
-
-          @Override
-          public void onCompleted() {}
-        },
+        Replies.of(outcome::complete, outcome::completeExceptionally),
         CallTrace.NONE);
     return outcome;
   }

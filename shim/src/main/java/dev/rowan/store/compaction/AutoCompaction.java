@@ -2,6 +2,7 @@ package dev.rowan.store.compaction;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.model.Retention;
@@ -93,51 +94,33 @@ public final class AutoCompaction {
     }
     log.atInfo().addKeyValue("revision", due).log("auto-compaction begins");
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(due).build();
-    compactor.compact(new Command.Compact(request), new Outcome(due, now));
+    compactor.compact(
+        new Command.Compact(request),
+        Replies.of(_ -> finish(due, now), error -> failed(error, due, now)));
   }
 
-  /** Receives the reply to one compaction. */
-  private final class Outcome implements StreamObserver<CompactionResponse> {
-    private final long revision;
-    private final long beganNanos;
-
-    Outcome(long revision, long beganNanos) {
-      this.revision = revision;
-      this.beganNanos = beganNanos;
+  private void failed(Throwable t, long revision, long beganNanos) {
+    if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
+      finish(revision, beganNanos);
+      return;
     }
-
-    @Override
-    public void onNext(CompactionResponse response) {
-      finish();
+    synchronized (this) {
+      compacting = false;
     }
+    log.atWarn()
+        .addKeyValue("revision", revision)
+        .addKeyValue("error", t.getMessage())
+        .log("auto-compaction failed; it is tried again at the next step");
+  }
 
-    @Override
-    public void onError(Throwable t) {
-      if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
-        finish();
-        return;
-      }
-      synchronized (AutoCompaction.this) {
-        compacting = false;
-      }
-      log.atWarn()
-          .addKeyValue("revision", revision)
-          .addKeyValue("error", t.getMessage())
-          .log("auto-compaction failed; it is tried again at the next step");
+  private void finish(long revision, long beganNanos) {
+    synchronized (this) {
+      compacting = false;
+      schedule.compacted(revision, beganNanos);
     }
-
-    private void finish() {
-      synchronized (AutoCompaction.this) {
-        compacting = false;
-        schedule.compacted(revision, beganNanos);
-      }
-      log.atInfo()
-          .addKeyValue("revision", revision)
-          .addKeyValue("millis", (nanoTime.getAsLong() - beganNanos) / 1_000_000)
-          .log("auto-compaction done");
-    }
-
-    @Override
-    public void onCompleted() {}
+    log.atInfo()
+        .addKeyValue("revision", revision)
+        .addKeyValue("millis", (nanoTime.getAsLong() - beganNanos) / 1_000_000)
+        .log("auto-compaction done");
   }
 }

@@ -2,6 +2,7 @@ package dev.rowan.store.compaction;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
@@ -341,27 +342,15 @@ public final class Pruner {
 
   /** Delays the reply to a compaction until all its garbage is deleted (KV-61). */
   public <R> StreamObserver<R> afterPruning(StreamObserver<R> reply) {
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(R response) {
-        whenPruned(() -> {
-          reply.onNext(response);
-          reply.onCompleted();
+    return Replies.of(
+        response -> whenPruned(() -> Replies.answer(reply, response)),
+        t -> {
+          if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
+            whenPruned(() -> reply.onError(t));
+          } else {
+            reply.onError(t);
+          }
         });
-      }
-
-      @Override
-      public void onError(Throwable t) {
-        if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
-          whenPruned(() -> reply.onError(t));
-        } else {
-          reply.onError(t);
-        }
-      }
-
-      @Override
-      public void onCompleted() {}
-    };
   }
 
   private void whenPruned(Runnable done) {

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,11 @@ public final class Readers {
     void run(Reply<R> reply) throws LogException;
   }
 
+  /** A read that sends a piece of a stream. */
+  public interface Piece {
+    void run() throws LogException;
+  }
+
   /** Takes the answer of a read. */
   public interface Reply<R> extends StreamObserver<R> {
     /** Notes that the database has answered a part of the read. */
@@ -57,7 +63,7 @@ public final class Readers {
     TimedReply<R> timed = new TimedReply<>(reply, timeoutNanos, trace, waiting);
     trace.enter(CallTrace.Stage.READ_DATABASE);
     try {
-      runPiece(task, timed);
+      runPiece(() -> task.run(timed), timed::onError);
     } catch (EtcdException rejection) {
       var _ = timed.withdraw();
       throw rejection;
@@ -75,27 +81,27 @@ public final class Readers {
    *
    * @throws EtcdException if too many reads wait already
    */
-  public <R> void runPiece(Task<R> task, Reply<R> stream) {
+  public void runPiece(Piece piece, Consumer<Throwable> failed) {
     try {
-      executor.execute(() -> runNow(task, stream));
+      executor.execute(() -> runNow(piece, failed));
     } catch (RejectedExecutionException e) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
   }
 
-  private static <R> void runNow(Task<R> task, Reply<R> reply) {
+  private static void runNow(Piece piece, Consumer<Throwable> failed) {
     try {
-      task.run(reply);
+      piece.run();
     } catch (StatusRuntimeException rejection) {
-      reply.onError(rejection);
+      failed.accept(rejection);
     } catch (LogException.Corrupt e) {
       log.atError().setCause(e).log("the store is damaged");
-      reply.onError(EtcdError.CORRUPT.exception());
+      failed.accept(EtcdError.CORRUPT.exception());
     } catch (LogException e) {
-      reply.onError(EtcdError.TIMED_OUT.exception());
+      failed.accept(EtcdError.TIMED_OUT.exception());
     } catch (RuntimeException e) {
       log.atError().setCause(e).log("a read failed");
-      reply.onError(EtcdError.INTERNAL.exception());
+      failed.accept(EtcdError.INTERNAL.exception());
     }
   }
 

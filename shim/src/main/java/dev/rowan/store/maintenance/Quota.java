@@ -2,10 +2,10 @@ package dev.rowan.store.maintenance;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
-import dev.rowan.proto.etcdserverpb.AlarmResponse;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
@@ -99,24 +99,14 @@ public final class Quota {
     sequencer.submit(
         new Command.Alarm(raise),
         Caller.INTERNAL,
-        new StreamObserver<AlarmResponse>() {
-          @Override
-          public void onNext(AlarmResponse response) {
-            log.atError()
-                .addKeyValue("bytesInUse", size.bytesInUse())
-                .addKeyValue("quotaBytes", configuredBytes)
-                .log("the database has reached its quota; it takes no more puts");
-          }
-
-          @Override
-          public void onError(Throwable t) {
-            reply.onError(rejection);
-          }
-
-          @Override
-          public void onCompleted() {
-            reply.onError(rejection);
-          }
-        });
+        Replies.of(
+            _ -> {
+              log.atError()
+                  .addKeyValue("bytesInUse", size.bytesInUse())
+                  .addKeyValue("quotaBytes", configuredBytes)
+                  .log("the database has reached its quota; it takes no more puts");
+              reply.onError(rejection);
+            },
+            _ -> reply.onError(rejection)));
   }
 }

@@ -38,18 +38,11 @@ public final class RowChecksum {
   public void add(LogRow row) {
     rowKey.clear();
     rowKey.putLong(row.revision()).put((byte) '_').putLong(RowId.sub(row.id()));
-    KeyValue.Builder kv = KeyValue.newBuilder().setKey(row.key());
     if (row.deleted()) {
       rowKey.put((byte) 't');
-    } else {
-      kv.setCreateRevision(row.createRevision())
-          .setModRevision(row.revision())
-          .setVersion(row.version())
-          .setValue(row.value())
-          .setLease(row.leaseId());
     }
     crc.update(rowKey.flip());
-    crc.update(kv.build().toByteArray());
+    crc.update(stored(row).toByteArray());
   }
 
   /** Adds a meta row, in an encoding of Rowan's own (M-4). */
@@ -64,5 +57,18 @@ public final class RowChecksum {
 
   public int value() {
     return (int) crc.getValue();
+  }
+
+  /** Encodes a row as etcd stores it. */
+  public static KeyValue stored(LogRow row) {
+    KeyValue.Builder kv = KeyValue.newBuilder().setKey(row.key());
+    if (!row.deleted()) {
+      kv.setCreateRevision(row.createRevision())
+          .setModRevision(row.revision())
+          .setVersion(row.version())
+          .setValue(row.value())
+          .setLease(row.leaseId());
+    }
+    return kv.build();
   }
 }

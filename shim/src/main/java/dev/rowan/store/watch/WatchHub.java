@@ -125,11 +125,6 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     return counts;
   }
 
-  /** Committed changes that wait in the queue. Any thread. */
-  public long queuedEvents() {
-    return queuedEvents.get();
-  }
-
   @Override
   public void committed(KeyIndexView view, List<Change> changes) {
     long bytes = 0;

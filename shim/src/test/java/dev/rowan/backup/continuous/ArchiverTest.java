@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.backup.archive.Segments;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
@@ -11,7 +12,6 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.request.Credentials;
-import io.grpc.stub.StreamObserver;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -144,30 +144,16 @@ final class ArchiverTest extends BackedUpStores {
     var request = CompactionRequest.newBuilder().setRevision(machine.revision()).setPhysical(true);
     CompletableFuture<CompactionResponse> pruned = new CompletableFuture<>();
 
-    machine.store.compact(request.build(), Credentials.SERVER, completing(pruned));
+    machine.store.compact(
+        request.build(),
+        Credentials.SERVER,
+        Replies.of(pruned::complete, pruned::completeExceptionally));
 
     assertThat(pruned).succeedsWithin(Duration.ofSeconds(30));
     machine.bucket.repair();
     machine.tick(2);
     assertThat(generations()).containsExactly(1L, 2L);
     assertThat(restored(null)).isEqualTo(machine.content());
-  }
-
-  private static <T> StreamObserver<T> completing(CompletableFuture<T> future) {
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(T value) {
-        future.complete(value);
-      }
-
-      @Override
-      public void onError(Throwable t) {
-        future.completeExceptionally(t);
-      }
-
-      @Override
-      public void onCompleted() {}
-    };
   }
 
   @Test

@@ -10,6 +10,8 @@ import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.harness.Ports;
 import dev.rowan.quorum.QuorumConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,12 +121,17 @@ class PredecessorTest {
       statement.execute("CREATE TABLE kine (id INTEGER, deleted INTEGER)");
       statement.execute("INSERT INTO kine VALUES (1, 0)");
     }
-    StartException failure =
-        new StartException("delete it", new LogException.Corrupt("another program's", null));
+    String peer = "http://127.0.0.1:" + Ports.free();
 
-    assertThat(Predecessor.explain(failure, member(folder), new Endpoint.Sqlite(file)))
+    assertThatThrownBy(() ->
+            EmbeddedRowan.start(
+                    "--endpoint=sqlite://" + file,
+                    "--listen-client-urls=http://127.0.0.1:0",
+                    "--listen-peer-urls=" + peer,
+                    "--initial-cluster=default=" + peer)
+                .close())
         .hasMessageStartingWith(file + " has the data of a kine. To move it, stop kine and run: ");
-    assertThat(Predecessor.explain(failure, member(folder), store(folder))).isSameAs(failure);
+    Predecessor.checkNotKines(store(folder), new LogException.Corrupt("damaged", null));
   }
 
   /** A restore that fails leaves an empty store, which must not be served. */
