@@ -5,8 +5,11 @@ import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Registrar;
+import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +18,8 @@ import org.slf4j.LoggerFactory;
 public final class MissingBackup {
 
   private static final Logger log = LoggerFactory.getLogger(MissingBackup.class);
+
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   private final Store store;
   private final Registrar register;
@@ -35,7 +40,7 @@ public final class MissingBackup {
   public static void watch(Store store, boolean ended, Registrar register) {
     var missing = new MissingBackup(store, register);
     if (ended) {
-      missing.forget();
+      missing.end();
     } else {
       missing.check();
       store.threads().every(Archiver.FENCE_PERIOD, missing::check);
@@ -54,19 +59,28 @@ public final class MissingBackup {
     }
   }
 
-  private void forget() {
-    ArchiveNote note = note();
-    if (!note.getUrl().isEmpty()) {
-      var _ =
-          store
-              .submit(new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build())))
-              .whenComplete((_, thrown) -> {
-                if (thrown != null) {
-                  log.warn(
-                      "the store still remembers its archive; start it with --backup-url=off again",
-                      thrown);
-                }
-              });
+  /** In a quorum, only the leader can store the note. Another member waits until it leads. */
+  private void end() {
+    if (!forget()) {
+      PacedJob.Step retry = () -> store.leadership().leads() && forget() ? null : RETRY_AFTER;
+      new PacedJob(retry, store.threads().readers, store.threads().timer).start();
+    }
+  }
+
+  /** Returns whether the store has forgotten its archive. Blocks. */
+  private boolean forget() {
+    try {
+      ArchiveNote note = ArchiveNotes.read(store.log()).note();
+      if (!note.getUrl().isEmpty()) {
+        BlockingStore.run(
+            store, new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build())));
+      }
+      return true;
+    } catch (LogException | IOException e) {
+      log.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("the store still remembers its archive; this server tries again once it leads");
+      return false;
     }
   }
 

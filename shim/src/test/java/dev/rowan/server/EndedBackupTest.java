@@ -1,0 +1,39 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.backup.archive.ArchiveNotes;
+import dev.rowan.backup.continuous.MissingBackup;
+import dev.rowan.proto.rowanpb.ArchiveNote;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.request.Command;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EndedBackupTest {
+  /** A rolling restart starts each member as a follower. */
+  @Test
+  void followerEndsTheBackupOnceItLeads(@TempDir Path folder) throws Exception {
+    try (var members = new TwoMembers(folder)) {
+      Store follower = members.other.instance;
+      var note =
+          ArchiveNote.newBuilder().setClusterId(follower.head().clusterId()).setUrl("file:///a");
+      var _ =
+          SmallStore.await(follower.submit(new Command.PutMeta(ArchiveNotes.row(note.build()))));
+      members.one.serve();
+      members.other.serve();
+      members.lead(members.one);
+      members.other.access.leaderless = true;
+
+      MissingBackup.watch(follower, true, SmallStore.host().metrics().register());
+      assertThat(ArchiveNotes.read(follower.log()).note().getUrl()).isEqualTo("file:///a");
+      members.other.access.leaderless = false;
+      members.lead(members.other);
+
+      await().until(() -> ArchiveNotes.read(follower.log()).note().getUrl().isEmpty());
+    }
+  }
+}
