@@ -191,7 +191,12 @@ record ManagedFields(List<Entry> entries) {
     before.entries.forEach(entry -> times.put(entry.identity(), entry.time()));
     List<Entry> renewed =
         where(entries, entry -> !entry.time().equals(times.get(entry.identity())));
-    String newest = entries.stream().map(Entry::time).max(Comparator.naturalOrder()).orElse("");
+    String newestBefore = before.newestTime();
+    if (renewed.stream().anyMatch(entry -> entry.time().compareTo(newestBefore) < 0)) {
+      // Somebody has put former entries back, as an undelete does.
+      return "";
+    }
+    String newest = newestTime();
     List<Entry> likely =
         switch (renewed.size()) {
           case 0 ->
@@ -206,6 +211,10 @@ record ManagedFields(List<Entry> entries) {
         };
     List<String> managers = likely.stream().map(Entry::manager).distinct().toList();
     return managers.size() == 1 ? managers.getFirst() : "";
+  }
+
+  private String newestTime() {
+    return entries.stream().map(Entry::time).max(Comparator.naturalOrder()).orElse("");
   }
 
   private static List<Entry> where(List<Entry> entries, Predicate<Entry> wanted) {

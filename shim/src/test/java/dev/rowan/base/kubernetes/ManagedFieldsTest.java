@@ -1,0 +1,25 @@
+package dev.rowan.base.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ManagedFieldsTest {
+  private static ManagedFields managed(String manager, String time) {
+    var entry = new JsonObject();
+    entry.addProperty("manager", manager);
+    entry.addProperty("time", time);
+    return new ManagedFields(List.of(new ManagedFields.Entry(entry)));
+  }
+
+  @Test
+  void managerWhoseOldEntryIsPutBackIsNotBlamed() {
+    ManagedFields created = managed("kubectl-create", "2026-01-01T10:00:00Z");
+    ManagedFields restored = managed("kubectl", "2026-01-01T11:00:00Z");
+
+    assertThat(restored.changerSince(created, List.of(), false)).isEqualTo("kubectl");
+    assertThat(created.changerSince(restored, List.of(), false)).isEmpty();
+  }
+}
