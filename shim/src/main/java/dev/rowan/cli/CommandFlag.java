@@ -30,11 +30,11 @@ enum CommandFlag {
   AT("at <time>", "Take the state of this moment.", SHOW, UNDELETE, RESTORE, EXPORT, COPY),
   SINCE(
       "since <time>",
-      "Only changes after this moment. Default: all that are known.",
+      "Only deletions or changes after this moment. Default: all that are known.",
       HISTORY,
       DELETED,
       UNDELETE),
-  UNTIL("until <time>", "Only changes up to this moment.", HISTORY, DELETED),
+  UNTIL("until <time>", "Only deletions or changes up to this moment.", HISTORY, DELETED),
   OUTPUT("output <format>, -o", "One of the formats above.", Of.READERS),
   IS_PREFIX("prefix", "KEY is a prefix, also without a slash at its end.", UNDELETE),
   OVERWRITE("overwrite", "Also replace keys that have another value now.", UNDELETE),
@@ -62,18 +62,18 @@ enum CommandFlag {
       "URLs of the store's servers, of which one has to answer. Default: http://127.0.0.1:2379.",
       Of.CLIENTS),
   CACERT(
-      "cacert <path>", "CA certificates that verify the server. Default: Java's.", Of.CONNECTIONS),
-  CERT("cert <path>", "Client certificate.", Of.CONNECTIONS),
+      "cacert <path>",
+      "CA certificates that verify the running etcd or Rowan. Default: Java's.",
+      Of.CONNECTIONS),
+  CERT("cert <path>", "Client certificate for it.", Of.CONNECTIONS),
   KEY("key <path>", "Key of the client certificate.", Of.CONNECTIONS),
-  USER("user <name:password>", "User of the server.", Of.CONNECTIONS),
+  USER("user <name:password>", "User of the running etcd or Rowan.", Of.CONNECTIONS),
   PASSWORD("password <text>", "Password, if --user has none.", Of.CLIENTS),
   ENDPOINT(
       Flag.ENDPOINT, "URL of the database, as for the server. Replaces --data-dir.", Of.DATABASES),
-  DATA_DIR(Flag.DATA_DIR, "Directory of the SQLite database. Stop its server first.", Of.DATABASES),
-  NAME(
-      Flag.NAME,
-      "Name of the member. --data-dir defaults to ${name}.rowan. Default: default.",
-      Of.TRANSFERS),
+  DATA_DIR(
+      Flag.DATA_DIR, "Directory of the SQLite database. Stop a server that uses it.", Of.DATABASES),
+  NAME(Flag.NAME, "Name of the member. Default: default.", Of.TRANSFERS),
   INITIAL_CLUSTER(
       Flag.INITIAL_CLUSTER, "All members of the new quorum, as for the server.", RESTORE),
   INITIAL_CLUSTER_TOKEN(

@@ -71,15 +71,19 @@ final class Help {
           """
 
           Times are like "2026-12-18 03:10" in the local zone, 2026-12-18T03:10:00Z, yesterday, "2h ago",
-          or a revision.
+          2h, or a revision.
           """);
     }
     if (flags.contains(CommandFlag.ENDPOINTS)) {
       text.append(
-          "\netcdctl's variables count too. ETCDCTL_USER keeps --user off the command line.\n");
+          "\netcdctl's variables count too, such as ETCDCTL_ENDPOINTS. ETCDCTL_USER keeps --user off\nthe command line.\n");
     }
     if (flags.contains(CommandFlag.NAME)) {
-      text.append("\nWithout flags for the store, the server's variables count (ETCD_DATA_DIR).\n");
+      text.append(
+          "\nWithout flags for the store, the server's variables count (ETCD_DATA_DIR).\nThe default directory is ${name}.rowan.\n");
+    } else if (flags.contains(CommandFlag.DATA_DIR)) {
+      text.append(
+          "With --endpoint or --data-dir instead, Rowan reads a database without a server.\n");
     }
     if (flags.contains(CommandFlag.BACKUP_KEY_FILE)) {
       text.append("\nThe server's variables for the archive's keys and S3 server count too.\n");

@@ -161,7 +161,7 @@ public final class RestoreTarget implements AutoCloseable {
     try {
       written.scan(Long.MAX_VALUE, visitor);
     } catch (LogException e) {
-      throw new CommandException(
+      throw new CommandException.Unverified(
           "everything was written into "
               + name
               + ", but could not be read again to compare it: "

@@ -40,7 +40,7 @@ public final class KineImport {
     /** A database failed, or the store wasn't empty. */
     record DatabaseFailed(String message, LogException cause) implements Takeover {}
 
-    /** A kine still writes, or the store could not be shown to hold what was written. */
+    /** A kine still writes, or the store doesn't hold what was written. */
     record Rejected(String message) implements Takeover {}
   }
 
@@ -61,6 +61,8 @@ public final class KineImport {
       return new Takeover.Imported();
     } catch (LogException e) {
       return new Takeover.DatabaseFailed(doing + Restore.explain(e, to.toString()), e);
+    } catch (CommandException.Unverified e) {
+      return new Takeover.DatabaseFailed(doing + e.getMessage(), e.failure);
     } catch (CommandException e) {
       return new Takeover.Rejected(doing + e.getMessage());
     }
