@@ -121,16 +121,21 @@ public final class ChangesPage {
    */
   public CommitLog.Changes end(List<MetaRow> meta) throws LogException.Corrupt {
     if (full) {
-      Head reached =
-          new Head(
-              known.position(),
-              continuity.revision(),
-              known.compactRevision(),
-              known.token(),
-              known.clusterId());
-      return new CommitLog.Changes(reached, rows, List.of(), true);
+      return endEarly();
     }
     continuity.end(head.revision());
     return new CommitLog.Changes(head, rows, meta, false);
+  }
+
+  /** Ends the page after a whole revision, although more follow. */
+  public CommitLog.Changes endEarly() {
+    Head reached =
+        new Head(
+            known.position(),
+            continuity.revision(),
+            known.compactRevision(),
+            known.token(),
+            known.clusterId());
+    return new CommitLog.Changes(reached, rows, List.of(), true);
   }
 }

@@ -9,7 +9,6 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
-import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -19,9 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what followed a known head with one statement, if it is few rows. An instance that was
- * overtaken has to read it before it can retry. One statement is one snapshot and one round trip,
- * and also returns the head and the meta rows.
+ * Reads what followed a known head with one statement. An instance that was overtaken has to read
+ * it before it can retry. One statement is one snapshot and one round trip, and also returns the
+ * head and the meta rows.
  */
 final class PostgresChanges {
   private static final int PART_HEAD = 0;
@@ -37,26 +36,39 @@ final class PostgresChanges {
       FROM since, empty
       UNION ALL
       (SELECT 1, id, create_revision, version, lease, 0, 0, 0, false, key, value, NULL, NULL
-      FROM {log} WHERE id > ? ORDER BY id LIMIT %d)
+      FROM (SELECT *, sum(octet_length(key) + coalesce(octet_length(value), 0))
+          OVER (ORDER BY id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before
+        FROM (SELECT * FROM {log} WHERE id > ? ORDER BY id LIMIT ?) AS limited) AS summed
+      WHERE coalesce(before, 0) < %d)
       UNION ALL
       SELECT 2, 0, 0, 0, 0, 0, 0, 0, false, id, blob, bucket, NULL
       FROM {meta} WHERE position > ?
       ORDER BY 1, 2
       """
-          .formatted(PostgresReads.HEAD_AND_ROLE, PostgresReads.TOKEN_AT, Rendered.VALUE_ROWS);
+          .formatted(PostgresReads.HEAD_AND_ROLE, PostgresReads.TOKEN_AT, ChangesPage.BYTES_MAX);
 
   private PostgresChanges() {}
 
   /** What the statement found. */
   record Found(Snapshot snapshot, List<LogRow> rows, List<MetaRow> meta) {
-    /** Returns all that followed the head; null if there may be more than was found. */
-    @Nullable Changes all(Head known, int rowsMax) throws LogException {
+    /**
+     * Returns the whole revisions among the rows; null if the first one is too large for the
+     * statement.
+     */
+    @Nullable Changes page(Head known, int rowsMax) throws LogException {
       ChangesPage page = snapshot.pageAfter(known, rowsMax);
-      boolean more = rows.size() == Rendered.VALUE_ROWS;
+      long bytes = rows.stream().mapToLong(row -> row.key().size() + row.value().size()).sum();
+      boolean limited = rows.size() > rowsMax || bytes >= ChangesPage.BYTES_MAX;
       for (LogRow row : rows) {
-        more = more || !page.add(row);
+        if (limited && row.revision() == rows.getLast().revision()) {
+          // The statement may have cut this revision.
+          return row.revision() == rows.getFirst().revision() ? null : page.endEarly();
+        }
+        if (!page.add(row)) {
+          break;
+        }
       }
-      return more ? null : page.end(meta);
+      return page.end(meta);
     }
   }
 
@@ -73,12 +85,13 @@ final class PostgresChanges {
       resultsBefore = before.length;
     }
 
-    Found find(Connection connection, PostgresSchema schema, Head known)
+    Found find(Connection connection, PostgresSchema schema, Head known, int rowsMax)
         throws SQLException, LogException {
       try (PreparedStatement select = connection.prepareStatement(schema.qualify(sql))) {
         select.setLong(1, known.position());
         select.setLong(2, RowId.last(known.revision()));
-        select.setLong(3, known.position());
+        select.setLong(3, rowsMax + 1L);
+        select.setLong(4, known.position());
         select.execute();
         for (int i = 0; i < resultsBefore; i++) {
           select.getMoreResults();

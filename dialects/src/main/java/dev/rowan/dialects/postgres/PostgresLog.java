@@ -117,13 +117,13 @@ final class PostgresLog extends ServerLog {
 
   @Override
   public @Nullable Changes takeTurn(Head known, int rowsMax) {
-    PostgresChanges.Found found = turn.take(known);
+    PostgresChanges.Found found = turn.take(known, rowsMax);
     if (found == null) {
       return null;
     }
     try {
-      Changes all = found.all(known, rowsMax);
-      return all == null ? changesSince(known, rowsMax) : all;
+      Changes page = found.page(known, rowsMax);
+      return page == null ? changesSince(known, rowsMax) : page;
     } catch (LogException e) {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("what followed cannot be read");
       turn.end();

@@ -85,8 +85,8 @@ final class PostgresReads extends ServerReads {
   @Override
   protected Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
-    Changes all = CHANGES.find(connection, schema, known).all(known, rowsMax);
-    return all == null ? changesInPages(connection, known, rowsMax) : all;
+    Changes page = CHANGES.find(connection, schema, known, rowsMax).page(known, rowsMax);
+    return page == null ? changesInPages(connection, known, rowsMax) : page;
   }
 
   @Override

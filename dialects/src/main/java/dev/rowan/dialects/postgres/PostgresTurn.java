@@ -42,12 +42,12 @@ final class PostgresTurn {
   }
 
   /** Waits for the turn. Returns what followed a head at that moment; null if there is no turn. */
-  PostgresChanges.@Nullable Found take(Head known) {
+  PostgresChanges.@Nullable Found take(Head known, int rowsMax) {
     try {
       Connection connection = connections.take("taking a turn in");
       held = connection;
       connection.setAutoCommit(false);
-      return take.find(connection, schema, known);
+      return take.find(connection, schema, known, rowsMax);
     } catch (SQLException e) {
       return without(new LogException.Unavailable("taking a turn: " + e.getMessage(), e));
     } catch (LogException e) {

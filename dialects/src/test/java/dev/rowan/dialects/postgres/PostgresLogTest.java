@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
@@ -18,6 +20,7 @@ import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,6 +30,7 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Suite.Ci
@@ -146,8 +150,40 @@ final class PostgresLogTest extends ServerLogContract {
     }
   }
 
+  /** Revisions of five rows meet no limit, that of rows, and that of bytes. */
+  @ParameterizedTest
+  @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 100", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
+  void turnReturnsWholeRevisionsAndTheRestFollows(int count, int valueBytes, int rowsMax, int first)
+      throws Exception {
+    try (SharedLog other = open()) {
+      Head before = batches.head();
+      List<LogRow> written = new ArrayList<>();
+      ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+      for (int i = 0; i < count; i++) {
+        LogRow row =
+            i % 5 == 0
+                ? batches.put("k" + i, "")
+                : batches.sameRevision(written.getLast(), "k" + i);
+        written.add(new LogRow(row.id(), row.key(), value, row.revision(), 1, 0));
+      }
+      other.append(batches.next(written));
+
+      Changes page = Objects.requireNonNull(log.takeTurn(before, rowsMax));
+      log.endTurn();
+
+      assertThat(page.rows()).hasSize(first);
+      List<LogRow> read = new ArrayList<>(page.rows());
+      while (page.more()) {
+        page = log.changesSince(page.head(), rowsMax);
+        read.addAll(page.rows());
+      }
+      assertThat(read).isEqualTo(written);
+      assertThat(page.head()).isEqualTo(batches.head());
+    }
+  }
+
   @Test
-  void turnTellsOfMoreThanOneStatementFinds() throws Exception {
+  void turnWithManyRowsEndsWithItsAppend() throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
       for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {
