@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -16,10 +17,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
+var clients = flag.Int("clients", 63, "with -instances: clients that share the instances")
+
 const (
-	// equals is how many instances share the database, and clients how many share the instances.
-	equals  = 3
-	clients = 63
+	// equals is how many instances share the database.
+	equals = 3
 
 	// idleFor is how long an instance without clients is looked at, after idleAfter.
 	idleFor   = 30 * time.Second
@@ -68,8 +70,8 @@ func instancesTable(names []string, cells map[string]shareCells) string {
 		machine(), *delay)
 	writeHeader(&b, names...)
 	for _, m := range []struct{ id, title string }{
-		{"one", fmt.Sprintf("create, %d clients, one instance", clients)},
-		{"all", fmt.Sprintf("create, %d clients, %d instances", clients, equals)},
+		{"one", fmt.Sprintf("create, %d clients, one instance", *clients)},
+		{"all", fmt.Sprintf("create, %d clients, %d instances", *clients, equals)},
 		{"each", "each of them"},
 		{"trip", "median round trip to the database: idle / one instance / all"},
 		{"event", fmt.Sprintf("event at another instance after the answer, a write every %s: p50 / p99 / longest", eventGap)},
@@ -216,7 +218,7 @@ func (s *share) createAtOnce(prefix string, n, seconds int) ([]float64, error) {
 	for k, i := range s.servers {
 		go func() {
 			defer func() { done <- struct{}{} }()
-			lines, err := i.loadFor(seconds, "create", prefix+strconv.Itoa(k)+"/", clients/len(s.servers), n, 0, 1024)
+			lines, err := i.loadFor(seconds, "create", prefix+strconv.Itoa(k)+"/", *clients/len(s.servers), n, 0, 1024)
 			if err == nil {
 				rates[k] = lines[0].OpsPerSec
 			}

@@ -85,10 +85,10 @@ func main() {
 }
 
 // modes are the flags that each choose what is measured.
-var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances"}
+var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams"}
 
 // positive are the flags whose number must be at least 1. For most, 0 is the default and means that the flag isn't set.
-var positive = []string{"rounds", "seconds", "soak", "large", "memory"}
+var positive = []string{"rounds", "seconds", "soak", "large", "memory", "streams"}
 
 // checkFlags finds wrong flags before builds and a measurement that may take an hour.
 func checkFlags() error {
@@ -125,6 +125,9 @@ func checkFlags() error {
 	}
 	if *delay < 0 || *delay > 0 && (!*shared || *url != "") {
 		return errors.New("-delay must be positive, and needs -instances without -url")
+	}
+	if given := flag.Lookup("clients"); given.Value.String() != given.DefValue && (!*shared || *clients < equals) {
+		return fmt.Errorf("-clients must be at least %d, and needs -instances", equals)
 	}
 	if *secure && *console {
 		return errors.New("-console doesn't support -tls")
@@ -163,6 +166,9 @@ func run() error {
 	}
 	if *large > 0 {
 		return measureLarge()
+	}
+	if *streams > 0 {
+		return measureStreams()
 	}
 	if *three {
 		return measureQuorum(size)
