@@ -9,6 +9,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -49,6 +50,11 @@ final class PostgresChanges {
 
   private PostgresChanges() {}
 
+  /** Leaves room to complete the last revision of a page. */
+  private static long limit(int rowsMax) {
+    return (long) rowsMax + Rendered.VALUE_ROWS;
+  }
+
   /** What the statement found. */
   record Found(Snapshot snapshot, List<LogRow> rows, List<MetaRow> meta) {
     /**
@@ -58,7 +64,7 @@ final class PostgresChanges {
     @Nullable Changes page(Head known, int rowsMax) throws LogException {
       ChangesPage page = snapshot.pageAfter(known, rowsMax);
       long bytes = rows.stream().mapToLong(row -> row.key().size() + row.value().size()).sum();
-      boolean limited = rows.size() > rowsMax || bytes >= ChangesPage.BYTES_MAX;
+      boolean limited = rows.size() == limit(rowsMax) || bytes >= ChangesPage.BYTES_MAX;
       for (LogRow row : rows) {
         if (limited && row.revision() == rows.getLast().revision()) {
           // The statement may have cut this revision.
@@ -90,7 +96,7 @@ final class PostgresChanges {
       try (PreparedStatement select = connection.prepareStatement(schema.qualify(sql))) {
         select.setLong(1, known.position());
         select.setLong(2, RowId.last(known.revision()));
-        select.setLong(3, rowsMax + 1L);
+        select.setLong(3, limit(rowsMax));
         select.setLong(4, known.position());
         select.execute();
         for (int i = 0; i < resultsBefore; i++) {

@@ -152,7 +152,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   /** Revisions of five rows meet no limit, that of rows, and that of bytes. */
   @ParameterizedTest
-  @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 100", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
+  @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 105", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
   void turnReturnsWholeRevisionsAndTheRestFollows(int count, int valueBytes, int rowsMax, int first)
       throws Exception {
     try (SharedLog other = open()) {
