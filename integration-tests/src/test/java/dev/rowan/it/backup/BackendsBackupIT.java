@@ -99,7 +99,7 @@ final class BackendsBackupIT {
       Archived.awaitPositive(server, "rowan_backup_failing{task=\"writer\"}");
     }
     try (Server server = Embedded.over(endpoint, "--backup-url=off")) {
-      write(server, "a");
+      fill(server, "a");
     }
     try (Server server = Embedded.over(endpoint)) {
       assertThat(Scrape.ask(server.port(), "/metrics")).doesNotContain("rowan_backup");

@@ -40,6 +40,7 @@ final class LeaseHolder implements AutoCloseable {
   private final long firstId;
   private final LongSupplier expiryClock;
   private final List<String> findings = new ArrayList<>();
+  private volatile boolean granted;
   private int expired;
   private int renewed;
   private Status lastCall = Status.OK;
@@ -81,9 +82,15 @@ final class LeaseHolder implements AutoCloseable {
       Lease lease = new Lease(id, random.nextLong(TTL_SECONDS_MIN, TTL_SECONDS_MAX + 1));
       long sentNanos = System.nanoTime();
       if (grant(lease) && put(lease)) {
+        granted = true;
         renewThenAwaitExpiry(lease, lease.endNanos(sentNanos));
       }
     }
+  }
+
+  /** Whether this holder has had a lease with a key. Any thread. */
+  boolean hasHeld() {
+    return granted;
   }
 
   /** The findings. Call after {@link #run} has returned. */

@@ -1,6 +1,7 @@
 package dev.rowan.it.linearizability;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
@@ -55,8 +56,14 @@ final class QuorumLeaseIT {
         holders.add(holder);
         running.add(threads.submit(() -> holder.run(stop)));
       }
-      Future<Integer> faultCount = threads.submit(() -> injector.run(stop));
+      Future<Integer> faultCount =
+          threads.submit(() -> {
+            // One fault may last for the whole run.
+            awaitLeases(holders);
+            return injector.run(stop);
+          });
       try {
+        awaitLeases(holders);
         faultCount.get(time.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         // Expected: the faults continue until the latch opens.
@@ -80,5 +87,11 @@ final class QuorumLeaseIT {
     assertThat(holders).flatMap(LeaseHolder::findings).isEmpty();
     assertThat(holders).allMatch(holder -> holder.expired() > 0);
     assertThat(renewed).isPositive();
+  }
+
+  private static void awaitLeases(List<LeaseHolder> holders) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> holders.stream().allMatch(LeaseHolder::hasHeld));
   }
 }
