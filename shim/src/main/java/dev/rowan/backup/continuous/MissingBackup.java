@@ -10,7 +10,6 @@ import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.io.IOException;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,14 +21,9 @@ public final class MissingBackup {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   private final Store store;
-  private final Registrar register;
 
-  /** Null until the store has had an archive. Guarded by this object. */
-  private @Nullable BackupStatus status;
-
-  private MissingBackup(Store store, Registrar register) {
+  private MissingBackup(Store store) {
     this.store = store;
-    this.register = register;
   }
 
   /**
@@ -38,12 +32,11 @@ public final class MissingBackup {
    * @param ended whether the operator has ended the backup. The store then forgets its archive
    */
   public static void watch(Store store, boolean ended, Registrar register) {
-    var missing = new MissingBackup(store, register);
+    var missing = new MissingBackup(store);
     if (ended) {
       missing.end();
     } else {
-      missing.check();
-      store.threads().every(Archiver.FENCE_PERIOD, missing::check);
+      missing.report(register);
     }
   }
 
@@ -84,20 +77,19 @@ public final class MissingBackup {
     }
   }
 
-  private synchronized void check() {
+  private void report(Registrar register) {
     String url = note().getUrl();
     if (url.isEmpty()) {
 
       return;
     }
-    if (status == null) {
-      status = new BackupStatus(Clocks.SYSTEM, () -> false);
-      status.registerTasks(register);
-    }
-    status.failed(
-        BackupTask.WRITER,
+    var status = new BackupStatus(Clocks.SYSTEM, () -> false);
+    status.registerTasks(register);
+    var failure =
         new ArchiveException(
             "this store was archived to %s, and this server has no --backup-url. Set it. To end the backup, set --backup-url=off"
-                .formatted(url)));
+                .formatted(url));
+    status.failed(BackupTask.WRITER, failure);
+    store.threads().every(Archiver.FENCE_PERIOD, () -> status.failed(BackupTask.WRITER, failure));
   }
 }

@@ -2,6 +2,7 @@ package dev.rowan.store.request;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -50,10 +51,7 @@ public final class QueuedCommand<R> extends Queued {
   /** Gives the response, unless the command has timed out. */
   public void respond(R response) {
     if (claim()) {
-      toClient(() -> {
-        reply.onNext(response);
-        reply.onCompleted();
-      });
+      toClient(() -> Replies.answer(reply, response));
     }
   }
 
