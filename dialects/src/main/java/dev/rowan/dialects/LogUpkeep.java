@@ -19,6 +19,12 @@ public interface LogUpkeep {
   void prune(long[] ids) throws LogException;
 
   /**
+   * Brings rows into the cache, so that pruning them needs no reads from the disk. A database
+   * server manages its cache itself.
+   */
+  default void readAhead(long[] ids) throws LogException {}
+
+  /**
    * Makes the log able to keep what is pruned, if it isn't yet. Older versions of Rowan then reject
    * the store. Called before the log is loaded, at each start with the option.
    *

@@ -291,6 +291,19 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
+  void readingAheadAcceptsAnyRowsAndChangesNone() throws LogException {
+    LogRow small = batches.put("a", "");
+    LogRow large = batches.put("b", "x".repeat(100_000));
+    log.append(batches.next(small, large));
+    long[] ids = {small.id(), large.id(), large.id() + 1};
+
+    log.readAhead(ids);
+    log.readAhead(new long[0]);
+
+    assertThat(log.rows(ids)).containsExactly(small, large, null);
+  }
+
+  @Test
   void pruningTakesABoundedNumberOfRows() throws LogException {
     long[] many = LongStream.range(0, LogUpkeep.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
 

@@ -308,6 +308,17 @@ public final class QuorumLog implements SharedLog {
     machine.prune(ids);
   }
 
+  @Override
+  public void readAhead(long[] ids) throws LogException {
+    var _ =
+        reads.read(
+            RowId.newestRevision(ids),
+            log -> {
+              log.readAhead(ids);
+              return true;
+            });
+  }
+
   /** {@inheritDoc} Each member has its own history. */
   @Override
   public History keepHistory(List<ByteString> excluded) throws LogException {

@@ -46,7 +46,7 @@ public record StoreConfig(
    *
    * @param retention the revisions that automatic compaction keeps
    * @param stepRowsMax the most rows that one step of pruning deletes
-   * @param stepPause between two steps
+   * @param stepPause the shortest pause between two steps
    */
   public record Compaction(Retention retention, int stepRowsMax, Duration stepPause) {}
 

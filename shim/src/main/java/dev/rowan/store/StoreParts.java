@@ -17,6 +17,7 @@ import dev.rowan.store.commit.LogPoller;
 import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.compaction.AutoCompaction;
+import dev.rowan.store.compaction.Pace;
 import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.history.HistoryStore;
@@ -84,6 +85,7 @@ final class StoreParts {
   private final Host host;
   private final Cluster cluster;
   private final CompactionHashes compactionHashes;
+  private final Pace pace;
 
   /** The parts that find the writes of other instances. */
   record Sharing(ReadGate gate, LogPoller poller) {}
@@ -139,17 +141,18 @@ final class StoreParts {
     compactionHashes =
         new CompactionHashes(
             log, state.head().compactRevision(), size, longTasks, this::resumePruning);
+    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
+    pace = new Pace(config.compaction().stepPause(), quota::isNear, System::nanoTime);
     pruner =
         new Pruner(
             index,
             sequencer,
-            threads.timer,
+            threads.pruning,
             config.compaction().stepRowsMax(),
-            config.compaction().stepPause(),
+            pace,
             cluster::pruneDelay,
             compactionHashes::hashedTo,
             kept == null ? null : kept.keys()::keeps);
-    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
     hashes =
         new HashCalls(identity, index, log, compactionHashes, longTasks, threads.timer, timeout);
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
@@ -280,6 +283,7 @@ final class StoreParts {
       size.committed(changes);
       resources.committed(changes);
       compactionHashes.committed(view);
+      pace.written(changes.size());
       pruner.compacted();
     }
 
@@ -316,6 +320,7 @@ final class StoreParts {
 
   void close() {
     threads.timer.shutdownNow();
+    threads.pruning.shutdownNow();
     log.interrupt();
     hub.close();
     if (sharing != null) {

@@ -299,6 +299,12 @@ public final class SqliteLog implements RevisionLog {
   }
 
   @Override
+  public void readAhead(long[] ids) throws LogException {
+    checkOpen();
+    var _ = historyReaders.read(reader -> reader.readAhead(ids));
+  }
+
+  @Override
   public History keepHistory(List<ByteString> excluded) throws LogException {
     checkOpen();
     if (file.addHistory()) {

@@ -48,6 +48,11 @@ final class SqliteReader implements AutoCloseable {
 
   private static final String ROW = "SELECT id, key, create_revision, version, lease, value";
 
+  /** Reads each value of up to 64 KiB to its end. That limits the time of one query. */
+  private static final String READ_AHEAD =
+      "SELECT count(*), count(CASE WHEN length(l.value) <= 65536 THEN substr(l.value, -1) END)"
+          + " FROM json_each(?) j CROSS JOIN log l ON l.id = j.atom";
+
   private static final Logger LOG = LoggerFactory.getLogger(SqliteReader.class);
 
   private final Connection connection;
@@ -94,6 +99,17 @@ final class SqliteReader implements AutoCloseable {
       next += width;
     }
     return found;
+  }
+
+  /** Reads the pages of these rows, and returns the number of rows that the log has. */
+  long readAhead(long[] ids) throws SQLException {
+    try (PreparedStatement select = connection.prepareStatement(READ_AHEAD)) {
+      select.setString(1, Arrays.toString(ids));
+      try (ResultSet result = select.executeQuery()) {
+        result.next();
+        return result.getLong(1);
+      }
+    }
   }
 
   private static int width(int count) {

@@ -208,7 +208,7 @@ public enum Flag {
       "1000",
       "Maximum number of rows deleted in one step of a compaction. Values above 1000 count as 1000."),
   COMPACTION_SLEEP_INTERVAL(
-      COMPACTION, DURATION, "10ms", "Pause between two steps of a compaction."),
+      COMPACTION, DURATION, "10ms", "Shortest pause between two steps of a compaction."),
 
   HISTORY_RETENTION(
       HISTORY,

@@ -275,6 +275,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     });
   }
 
+  /**
+   * Loads rows that {@link #prune} is about to remove. Runs on the calling thread, and may wait.
+   */
+  public void readAhead(long[] ids) throws LogException {
+    revisionLog.readAhead(ids);
+  }
+
   /** Logs outages of the database for reads. */
   OutageLog reads() {
     return reads;
@@ -296,7 +303,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /** Commands that wait. */
-  public int queued() {
+  int queued() {
     return backlog.size();
   }
 

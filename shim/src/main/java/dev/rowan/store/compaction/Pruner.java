@@ -3,6 +3,7 @@ package dev.rowan.store.compaction;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
@@ -29,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * the history. It works in short steps, between which writes go on. After a restart it continues,
  * since the index still names the remaining rows.
  *
- * <p>The timer thread finds the rows of a step, and the sequencer deletes them.
+ * <p>The pruner's thread finds the rows of a step, and the sequencer deletes them. The {@link Pace}
+ * sets the pauses.
  */
 public final class Pruner {
   private static final Logger log = LoggerFactory.getLogger(Pruner.class);
@@ -51,9 +53,9 @@ public final class Pruner {
 
   private final KeyIndex index;
   private final Sequencer sequencer;
-  private final ScheduledExecutorService timer;
+  private final ScheduledExecutorService thread;
   private final StepSize size;
-  private final Duration pause;
+  private final Pace pace;
   private final Delay delay;
   private final LongSupplier prunableTo;
   private final @Nullable Predicate<byte[]> kept;
@@ -81,8 +83,8 @@ public final class Pruner {
   /**
    * Creates a pruner.
    *
+   * @param thread may wait for the disk
    * @param rowsMax the most rows in a step ({@code --compaction-batch-limit})
-   * @param pause between two steps ({@code --compaction-sleep-interval})
    * @param delay before the first step; receives whether a client waits for the pruning
    * @param prunableTo the compact revision up to which rows may be deleted; call {@link #compacted}
    *     when it grows
@@ -91,17 +93,17 @@ public final class Pruner {
   public Pruner(
       KeyIndex index,
       Sequencer sequencer,
-      ScheduledExecutorService timer,
+      ScheduledExecutorService thread,
       int rowsMax,
-      Duration pause,
+      Pace pace,
       Delay delay,
       LongSupplier prunableTo,
       @Nullable Predicate<byte[]> kept) {
     this.index = index;
     this.sequencer = sequencer;
-    this.timer = timer;
+    this.thread = thread;
     this.size = new StepSize(Math.min(rowsMax, LogUpkeep.PRUNE_ROWS_MAX));
-    this.pause = pause;
+    this.pace = pace;
     this.delay = delay;
     this.prunableTo = prunableTo;
     this.kept = kept;
@@ -116,7 +118,7 @@ public final class Pruner {
     if (pruningTo < 0 && to > prunedTo) {
       pruningTo = to;
       long target = to;
-      schedule(() -> begin(target), delay.of(!waiting.isEmpty()));
+      schedule(() -> begin(target), delay.of(isAwaited()));
     }
   }
 
@@ -222,7 +224,7 @@ public final class Pruner {
     private void endAfter(Duration time) {
       cancelTimeout();
       try {
-        timeout = timer.schedule(this::timeOut, time.toNanos(), TimeUnit.NANOSECONDS);
+        timeout = thread.schedule(this::timeOut, time.toNanos(), TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
         log.trace("the store is closed, so nothing is pruned");
       }
@@ -257,12 +259,14 @@ public final class Pruner {
           try {
             step.run();
           } catch (RuntimeException e) {
-            log.atError().setCause(e).log("a step of pruning failed; it is tried again");
-            schedule(step, RETRY_AFTER);
+            if (!thread.isShutdown()) {
+              log.atError().setCause(e).log("a step of pruning failed; it is tried again");
+              schedule(step, RETRY_AFTER);
+            }
           }
         };
     try {
-      var _ = timer.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = thread.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       log.atDebug().log("pruning goes on after the next start");
     }
@@ -275,14 +279,30 @@ public final class Pruner {
     if (garbage.keys().length == 0) {
       finish();
     } else {
-      deleteFrom(garbage, 0);
+      prepare(garbage, 0, System.nanoTime());
     }
   }
 
-  /** Deletes the garbage from an index on, in one or more steps: one key may have many rows. */
-  private void deleteFrom(Garbage garbage, int from) {
+  /**
+   * Prepares the step that deletes the garbage from an index on. Old rows may have left the page
+   * cache, and writers would wait while the sequencer reads them from the disk.
+   *
+   * @param dueNanos when the step may begin
+   */
+  private void prepare(Garbage garbage, int from, long dueNanos) {
     int rows = garbage.ids().length;
     int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : FORGOTTEN_MAX));
+    if (pace.hasWriters()) {
+      try {
+        sequencer.readAhead(garbage.ids(from, to));
+      } catch (LogException e) {
+        log.atDebug().setCause(e).log("rows could not be read ahead of their pruning");
+      }
+    }
+    schedule(() -> delete(garbage, from, to), Duration.ofNanos(dueNanos - System.nanoTime()));
+  }
+
+  private void delete(Garbage garbage, int from, int to) {
     var _ =
         sequencer
             .prune(garbage, from, to, pruningTo())
@@ -291,29 +311,28 @@ public final class Pruner {
                 continueAfter(garbage, from, pruned);
               } else {
                 size.failed();
-                schedule(() -> deleteFrom(garbage, from), RETRY_AFTER);
+                schedule(() -> prepare(garbage, from, System.nanoTime()), RETRY_AFTER);
               }
             });
   }
 
   private void continueAfter(Garbage garbage, int from, Sequencer.Pruned pruned) {
     byte[] next = garbage.next();
-    size.took(Math.min(pruned.to(), garbage.ids().length) - from, pruned.took());
-    Duration rest = pauseAfter(pruned.took());
+    int removed = Math.max(0, Math.min(pruned.to(), garbage.ids().length) - from);
+    size.took(removed, pruned.took());
+    Duration pause = pace.pauseAfter(removed, pruned.took(), isAwaited());
     if (pruned.to() < garbage.units()) {
-      schedule(() -> deleteFrom(garbage, pruned.to()), rest);
+      long dueNanos = System.nanoTime() + pause.toNanos();
+      schedule(() -> prepare(garbage, pruned.to(), dueNanos), Duration.ZERO);
     } else if (next == null) {
       finish();
     } else {
-      schedule(() -> pruneAfter(next), rest);
+      schedule(() -> pruneAfter(next), pause);
     }
   }
 
-  /** The pause after a step. If requests are waiting, writers get most of the time. */
-  private Duration pauseAfter(Duration took) {
-    Duration others = took.multipliedBy(4);
-    boolean behind = prunableTo.getAsLong() > pruningTo();
-    return sequencer.queued() > 0 && !behind && others.compareTo(pause) > 0 ? others : pause;
+  private synchronized boolean isAwaited() {
+    return !waiting.isEmpty();
   }
 
   private synchronized long pruningTo() {

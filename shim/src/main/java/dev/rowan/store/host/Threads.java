@@ -42,6 +42,9 @@ public final class Threads {
   /** Runs tasks that never wait. */
   public final ScheduledThreadPoolExecutor timer;
 
+  /** Finds the rows for each step of pruning, and may wait for the disk. */
+  public final ScheduledThreadPoolExecutor pruning;
+
   public final ThreadPoolExecutor readers;
 
   /** For reads of the history, which may take longer than those of readers. */
@@ -61,6 +64,10 @@ public final class Threads {
     int processors = Runtime.getRuntime().availableProcessors();
     timer = new ScheduledThreadPoolExecutor(1, named("rowan-timer"));
     timer.setRemoveOnCancelPolicy(true);
+    pruning = new ScheduledThreadPoolExecutor(1, named("rowan-pruner"));
+    pruning.setRemoveOnCancelPolicy(true);
+    pruning.setKeepAliveTime(IDLE_MAX.toSeconds(), TimeUnit.SECONDS);
+    pruning.allowCoreThreadTimeOut(true);
     readers = pool(READERS, READS_WAITING_MAX, named("rowan-reader"));
     history = pool(READERS, HISTORY_WAITING_MAX, named("rowan-history"));
     hashing = pool(Math.max(1, processors / 2), HASHES_WAITING_MAX, named("rowan-passwords"));
@@ -151,7 +158,7 @@ public final class Threads {
         timer);
   }
 
-  /** Interrupts what still runs, except the timer, which ends first. */
+  /** Interrupts what still runs, except the timer and pruning, which end first. */
   public void close() {
     readers.shutdownNow();
     history.shutdownNow();

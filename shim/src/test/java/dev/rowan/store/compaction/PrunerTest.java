@@ -3,28 +3,37 @@ package dev.rowan.store.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.commit.SmallStore;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PrunerTest {
   @TempDir Path folder;
+  private final Pace pace = new Pace(Duration.ZERO, () -> false, System::nanoTime);
 
-  private static Pruner pruner(SmallStore store, ScheduledThreadPoolExecutor timer, int rowsMax) {
+  private Pruner pruner(SmallStore store, ScheduledThreadPoolExecutor timer, int rowsMax) {
     return pruner(store, timer, rowsMax, null);
   }
 
-  private static Pruner pruner(
+  private Pruner pruner(
       SmallStore store,
       ScheduledThreadPoolExecutor timer,
       int rowsMax,
@@ -32,7 +41,7 @@ class PrunerTest {
     return pruner(store, timer, rowsMax, _ -> Duration.ZERO, kept);
   }
 
-  private static Pruner pruner(
+  private Pruner pruner(
       SmallStore store,
       ScheduledThreadPoolExecutor timer,
       int rowsMax,
@@ -43,7 +52,7 @@ class PrunerTest {
         store.sequencer,
         timer,
         rowsMax,
-        Duration.ZERO,
+        pace,
         delay,
         () -> store.view().compactRevision(),
         kept);
@@ -71,6 +80,32 @@ class PrunerTest {
       await().until(() -> store.log.rows(before).stream().allMatch(Objects::isNull));
       assertThat(store.view().count(new byte[0], null)).isEqualTo(7);
       assertThat(store.log.rows(store.visible())).doesNotContainNull().hasSize(7);
+    }
+  }
+
+  @Test
+  void rowsAreReadAheadOfTheSequencerAndPrunedEvenIfThatFails() throws Exception {
+    RevisionLog file = Endpoint.parse("", folder).open(true);
+    List<Long> readAhead = new CopyOnWriteArrayList<>();
+    RevisionLog log =
+        ChangedLog.of((method, arguments) -> {
+          if (method.getName().equals("readAhead")) {
+            LongStream.of((long[]) arguments[0]).forEach(readAhead::add);
+            throw new LogException.Unavailable("reading", new IOException("by this test"));
+          }
+          return method.invoke(file, arguments);
+        });
+    try (SmallStore store = new SmallStore(log);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      store.put("a", "1");
+      store.put("a", "2");
+      store.compact(3);
+      pace.written(2);
+
+      pruner(store, timer, 1).compacted();
+
+      await().until(() -> store.garbage(1).ids().length == 0);
+      assertThat(readAhead).containsExactly(RowId.of(2, 0));
     }
   }
 
