@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseRows implements AutoCloseable {
   /** Rows of a piece: about as many as a page that clients ask for. */
-  static final int PIECE_ROWS = 1_000;
+  private static final int PIECE_ROWS = 1_000;
+
+  /** The same over a local file. Small pieces cost nothing there, and few are read twice. */
+  static final int LOCAL_PIECE_ROWS = 128;
 
   /** Bytes of a piece. A larger one is read again in smaller pieces. */
   public static final long PIECE_BYTES = 16L << 20;
@@ -83,7 +86,8 @@ public final class ResponseRows implements AutoCloseable {
 
   /** Fills the gaps in {@code found}, which has one place for each id. */
   void read(long[] ids, @Nullable KeyValue[] found) throws LogException {
-    int pieceRows = PIECE_ROWS;
+    int pieceRowsMax = values.isLocal() ? LOCAL_PIECE_ROWS : PIECE_ROWS;
+    int pieceRows = pieceRowsMax;
     int from = 0;
     while (from < ids.length) {
       int to = Math.min(from + pieceRows, ids.length);
@@ -105,7 +109,7 @@ public final class ResponseRows implements AutoCloseable {
       count(more);
       progress.run();
       if (more < PIECE_BYTES / 4) {
-        pieceRows = Math.min(PIECE_ROWS, 2 * pieceRows);
+        pieceRows = Math.min(pieceRowsMax, 2 * pieceRows);
       }
     }
   }

@@ -40,9 +40,6 @@ public final class ValueCache {
    */
   private static final long LOCAL_BYTES_MAX = 32L << 20;
 
-  /** A row of this size takes the room of several small ones, but is as cheap to read again. */
-  private static final int LARGE_BYTES = 4 << 10;
-
   /** Bytes of recent rows that an event loop or the hub copies for one answer. */
   private static final int COPIED_BYTES_MAX = 512 << 10;
 
@@ -88,6 +85,11 @@ public final class ValueCache {
     return ENTRY_BYTES + kv.getKey().size() + value;
   }
 
+  /** Whether the log is a file on this machine. */
+  boolean isLocal() {
+    return log.local();
+  }
+
   /** The memory that rows take. */
   public static long heapBytes(@Nullable KeyValue[] rows) {
     long bytes = 0;
@@ -98,8 +100,9 @@ public final class ValueCache {
   }
 
   /**
-   * Adds the row of a change that is about to be published. Over a local file, a large row stays
-   * only if somebody reads it later. So pods don't push out the nodes' leases.
+   * Adds the row of a change that is about to be published. Over a local file, a row gets onto the
+   * heap only if somebody reads it later. Most rows are replaced unread within seconds, and the
+   * collector would copy each of them several times.
    */
   public void add(Change change) {
     if (change.previousId() != 0) {
@@ -107,7 +110,7 @@ public final class ValueCache {
     }
     if (!change.deletion()) {
       recent.put(change.id(), change.kv());
-      if (weight(change.kv()) < LARGE_BYTES || !log.local()) {
+      if (!log.local()) {
         newest.put(change.id(), change.kv());
       }
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ResponseRowsTest {
-  private static final int ROWS = 2 * ResponseRows.PIECE_ROWS + 1;
+  private static final int ROWS = 2 * ResponseRows.LOCAL_PIECE_ROWS + 1;
 
   @TempDir Path folder;
   private final AtomicInteger pieces = new AtomicInteger();

@@ -7,6 +7,8 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +37,10 @@ class ValueCacheTest {
   @BeforeEach
   void open() throws Exception {
     log = Endpoint.parse("", folder).open(true);
-    values = new ValueCache(log, CACHE_BYTES);
+    RevisionLog remote =
+        ChangedLog.of((method, arguments) ->
+            method.getName().equals("local") ? false : method.invoke(log, arguments));
+    values = new ValueCache(remote, CACHE_BYTES);
   }
 
   @AfterEach
@@ -134,17 +139,29 @@ class ValueCacheTest {
   }
 
   @Test
-  void largeRowsDoNotTakeTheRoomOfSmallOnes() {
-    for (int i = 0; i < UPDATES; i++) {
-      put(KEYS + i, 0, 8 << 10);
-    }
-    List<Long> small = new ArrayList<>();
-    for (int key = 0; key < KEYS; key++) {
-      small.add(put(key, 0));
-    }
-    put(KEYS, 0, 15 << 10);
+  void overAFileOnlyRowsThatWereReadStayOnTheHeap() throws Exception {
+    try (SmallStore store = new SmallStore(folder.resolve("store"))) {
+      ValueCache cache = store.state.values();
+      store.put("read", "1");
+      store.put("unread", "2");
+      long[] ids = store.visible();
+      assertThat(cache.onHeap(ids[1])).isNull();
+      assertThat(cache.cached(ids[1])).isNotNull();
+      pushOutRecentRows(store);
 
-    assertThat(small).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
+      assertThat(cache.read(new long[] {ids[0]}, new KeyValue[1], Long.MAX_VALUE)).isTrue();
+      pushOutRecentRows(store);
+
+      assertThat(cache.onHeap(ids[0])).isNotNull();
+      assertThat(cache.cached(ids[1])).isNull();
+    }
+  }
+
+  /** Writes more than the store's whole cache holds. */
+  private static void pushOutRecentRows(SmallStore store) {
+    for (int i = 0; i < 20; i++) {
+      store.put("written" + i, "x".repeat(64 << 10));
+    }
   }
 
   @Test
