@@ -22,7 +22,7 @@ public final class CollectionTrigger {
   private static final Duration BUSY_PERIOD = Duration.ofMillis(500);
 
   /** Bytes of growth that don't matter. */
-  static final long GROWTH_MIN = 24L << 20;
+  static final long GROWTH_MIN = 16L << 20;
 
   private final LongSupplier usedBytes;
   private final Runnable collect;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentBatches {
   /** Most bytes of keys and values. The newest batch alone may have more. */
-  private static final long BYTES_MAX = 4L << 20;
+  private static final long BYTES_MAX = 2L << 20;
 
   private static final int COUNT_MAX = 1_000;
 

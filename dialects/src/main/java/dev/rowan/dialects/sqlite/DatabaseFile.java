@@ -43,6 +43,12 @@ final class DatabaseFile implements AutoCloseable {
   private static final int PAGE_BYTES = 4096;
 
   /**
+   * Pages that a reading connection caches, in place of SQLite's 500. Each commit empties that
+   * cache, and the kernel has the pages too.
+   */
+  private static final int READER_CACHE_PAGES = 100;
+
+  /**
    * Largest size of file and WAL at which a file that wasn't closed is checked entirely at the
    * start. The check of 587 MB, a million rows of 512 B, took 1.0 s on two busy cores. In a larger
    * file, only the load checks the log: it reads all rows and notices a missing revision.
@@ -293,6 +299,7 @@ final class DatabaseFile implements AutoCloseable {
     checkInPlace();
     SQLiteConfig config = config();
     config.setReadOnly(true);
+    config.setCacheSize(READER_CACHE_PAGES);
     return config.createConnection("jdbc:sqlite:" + path);
   }
 
