@@ -44,6 +44,7 @@ public final class TlsContexts implements AutoCloseable {
             new LinkedBlockingQueue<>(),
             named("rowan-tls"));
     executor.allowCoreThreadTimeOut(true);
+    executor.execute(CipherWarmup::run);
   }
 
   private static ThreadFactory named(String name) {
