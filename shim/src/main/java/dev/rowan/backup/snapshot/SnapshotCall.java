@@ -24,6 +24,9 @@ final class SnapshotCall {
    */
   private static final long BYTES_PER_SECOND_MIN = 256L << 10;
 
+  /** With gRPC's default of 32 KiB, each message would wait until the one before it is sent. */
+  private static final int UNSENT_BYTES_MAX = 1 << 20;
+
   private final ServerCallStreamObserver<SnapshotResponse> call;
   private final LongSupplier nanoTime;
   private final ReentrantLock lock = new ReentrantLock();
@@ -36,6 +39,7 @@ final class SnapshotCall {
   SnapshotCall(ServerCallStreamObserver<SnapshotResponse> call, LongSupplier nanoTime) {
     this.call = call;
     this.nanoTime = nanoTime;
+    call.setOnReadyThreshold(UNSENT_BYTES_MAX);
     call.setOnReadyHandler(this::signal);
     call.setOnCancelHandler(this::signal);
   }
