@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -47,6 +48,9 @@ type trial struct {
 	nodes     int
 	intervals []period
 	total     period
+
+	start     int64             // the first counted second, since 1970
+	anonymous map[int64]float64 // MiB by second
 }
 
 // measureNodes finds the largest cluster that each system holds. An error of one system doesn't stop the others.
@@ -64,7 +68,7 @@ func measureNodes() error {
 	for _, s := range selected {
 		for _, nodes := range counts {
 			fmt.Fprintf(os.Stderr, "bench: %s, %d nodes\n", s.name, nodes)
-			t := trial{name: s.name, nodes: nodes}
+			t := trial{name: s.name, nodes: nodes, anonymous: map[int64]float64{}}
 			if err := t.measure(s); err != nil {
 				failures = append(failures, fmt.Errorf("%s, %d nodes: %w", s.name, nodes, err))
 				t.total = period{FirstError: "the measurement failed"}
@@ -75,7 +79,33 @@ func measureNodes() error {
 			}
 		}
 	}
-	return errors.Join(append(failures, report(nodesTable(trials)))...)
+	return errors.Join(append(failures, report(nodesTable(trials)), plotTrials(trials))...)
+}
+
+// plotTrials draws the trials that took several intervals, if there are any.
+func plotTrials(trials []trial) error {
+	var histories []*history
+	for _, t := range trials {
+		if len(t.intervals) > 1 {
+			histories = append(histories, t.history())
+		}
+	}
+	if len(histories) == 0 {
+		return nil
+	}
+	return os.WriteFile(resultFile("cluster", ".svg"), []byte(plot(clusterPanels, histories)), 0o644)
+}
+
+// history has a moment for each second with an answer.
+func (t *trial) history() *history {
+	h := &history{name: fmt.Sprintf("%s, %d nodes", t.name, t.nodes)}
+	for _, p := range t.intervals {
+		for _, second := range slices.Sorted(maps.Keys(p.Latencies.Longest)) {
+			h.moments = append(h.moments, moment{Seconds: float64(second - t.start),
+				Updates: answers{MaxMs: p.Latencies.Longest[second]}, anonymous: t.anonymous[second]})
+		}
+	}
+	return h
 }
 
 // parseCounts returns the numbers in ascending order.
@@ -133,9 +163,10 @@ func (t *trial) follow(output io.Reader, c *cluster) error {
 			return err
 		}
 		peak, peakOfAll = max(peak, p.anonymous), max(peakOfAll, p.anonymous)
+		t.anonymous[time.Now().Unix()] = p.anonymous
 		switch p.Workload {
 		case "cluster-warm":
-			warm = p.processor
+			warm, t.start = p.processor, time.Now().Unix()
 		case "cluster-interval":
 			p.peak, peak = peak, 0
 			t.intervals = append(t.intervals, p)

@@ -29,10 +29,16 @@ type panel struct {
 	of        func(moment) float64
 }
 
-var panels = []panel{
-	{"resident memory, MiB", false, func(m moment) float64 { return m.memory }},
-	{"longest answer to an update, ms", true, func(m moment) float64 { return m.Updates.MaxMs }},
-}
+var (
+	soakPanels = []panel{
+		{"resident memory, MiB", false, func(m moment) float64 { return m.memory }},
+		{"longest answer to an update, ms", true, func(m moment) float64 { return m.Updates.MaxMs }},
+	}
+	clusterPanels = []panel{
+		{"anonymous memory, MiB", false, func(m moment) float64 { return m.anonymous }},
+		{"longest answer to a write, ms", false, func(m moment) float64 { return m.Updates.MaxMs }},
+	}
+)
 
 // beginSVG writes the start of a picture, with colours for light and dark pages.
 func beginSVG(b *strings.Builder, height int) {
@@ -46,14 +52,14 @@ func beginSVG(b *strings.Builder, height int) {
 }
 
 // plot draws what was measured over time.
-func plot(histories []*history) string {
+func plot(panels []panel, histories []*history) string {
 	var b strings.Builder
 	height := panelTop + len(panels)*(panelHeight+panelGap)
 	beginSVG(&b, height)
 	x := plotLeft
 	for i, h := range histories {
-		fmt.Fprintf(&b, `<path class="line" stroke="%s" d="M%d 16h22"/><text x="%d" y="20">%s</text>`+"\n", lineColors[i], x, x+28, h.name)
-		x += 130
+		fmt.Fprintf(&b, `<path class="line" stroke="%s" d="M%d 16h22"/><text x="%d" y="20">%s</text>`+"\n", lineColors[i%len(lineColors)], x, x+28, h.name)
+		x += max(130, 40+7*len(h.name))
 	}
 	for i, p := range panels {
 		p.draw(&b, histories, float64(panelTop+i*(panelHeight+panelGap)))
@@ -68,7 +74,7 @@ func plotFiles(paths []string, out string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(out, []byte(plot(histories)), 0o644)
+	return os.WriteFile(out, []byte(plot(soakPanels, histories)), 0o644)
 }
 
 func (p panel) draw(b *strings.Builder, histories []*history, top float64) {
@@ -105,7 +111,7 @@ func (p panel) draw(b *strings.Builder, histories []*history, top float64) {
 		}
 	}
 	for i, h := range histories {
-		fmt.Fprintf(b, `<path class="line" stroke="%s" d="`, lineColors[i])
+		fmt.Fprintf(b, `<path class="line" stroke="%s" d="`, lineColors[i%len(lineColors)])
 		command := "M"
 		for _, m := range p.thin(h.moments) {
 			fmt.Fprintf(b, "%s%.1f %.1f", command, x(m[0]), y(m[1]))

@@ -45,7 +45,7 @@ func TestFilesOfSeveralRunsAreOnePlot(t *testing.T) {
 }
 
 func TestSecondsWithoutAnAnswerAreDrawn(t *testing.T) {
-	if text := plot([]*history{{name: "none"}, {name: "stalled", moments: make([]moment, 2)}}); strings.Contains(text, "NaN") {
+	if text := plot(soakPanels, []*history{{name: "none"}, {name: "stalled", moments: make([]moment, 2)}}); strings.Contains(text, "NaN") {
 		t.Error(text)
 	}
 }

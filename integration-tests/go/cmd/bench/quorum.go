@@ -79,16 +79,13 @@ func measureCluster(q quorumOf, size sizes, r results) error {
 		return err
 	}
 	r.add("first", q.name, sample{lines[0].OpsPerSec, lines[0].P50Ms, lines[0].P99Ms})
-	time.Sleep(settle)
-	most := 0.0
-	for _, member := range c.members {
-		memory, err := member.memory()
-		if err != nil {
-			return err
-		}
-		most = max(most, memory)
+	if err := c.addLargest(r, "writing", q.name, "RssAnon:"); err != nil {
+		return err
 	}
-	r.add("memory", q.name, sample{value: most})
+	time.Sleep(settle)
+	if err := c.addLargest(r, "memory", q.name, "VmRSS:"); err != nil {
+		return err
+	}
 	if _, err = all.loadFor(quorumWarmSeconds, "create,get", "/registry/warm/", 64, 10*size.warm, 0, 1024); err != nil {
 		return err
 	}
@@ -98,6 +95,9 @@ func measureCluster(q quorumOf, size sizes, r results) error {
 	}
 	for _, line := range lines {
 		r.add(line.Workload+"-64", q.name, sample{line.OpsPerSec, line.P50Ms, line.P99Ms})
+	}
+	if err := c.addLargest(r, "reading", q.name, "RssAnon:"); err != nil {
+		return err
 	}
 	if lines, err = all.loadFor(quorumSeconds, "create", "/registry/lone/", 1, size.lone, 0, 1024); err != nil {
 		return err
@@ -110,6 +110,20 @@ func measureCluster(q quorumOf, size sizes, r results) error {
 		}
 		r.add("leaderless", q.name, sample{value: millis(took)})
 	}
+	return nil
+}
+
+// addLargest adds the largest of the members' figures in /proc/PID/status.
+func (c *cluster) addLargest(r results, measure, name, field string) error {
+	most := 0.0
+	for _, member := range c.members {
+		memory, err := member.status(field)
+		if err != nil {
+			return err
+		}
+		most = max(most, memory)
+	}
+	r.add(measure, name, sample{value: most})
 	return nil
 }
 
@@ -280,6 +294,8 @@ func quorumTable(names []string, size sizes, r results) string {
 		{"first", fmt.Sprintf("the first %d creates after the start", size.memoryKeys), "/s"},
 		{"leaderless", "without a leader", "ms"},
 		{"memory", "memory of a member", "MiB"},
+		{"writing", "its anonymous memory right after the first creates", "MiB"},
+		{"reading", "its anonymous memory after all creates and gets", "MiB"},
 		{"ready", "start until all serve, empty", "ms"},
 		{"processor", "processor time of a member then", "ms"},
 	} {

@@ -103,13 +103,15 @@ func soak() error {
 	text := soakTable(histories)
 	fmt.Print(text)
 	return errors.Join(append(failures,
-		os.WriteFile(cmp.Or(*out, soakFile(".md")), []byte(text), 0o644), os.WriteFile(soakFile(".svg"), []byte(plot(histories)), 0o644))...)
+		os.WriteFile(cmp.Or(*out, soakFile(".md")), []byte(text), 0o644), os.WriteFile(soakFile(".svg"), []byte(plot(soakPanels, histories)), 0o644))...)
 }
 
-// soakFile is a file beside the table.
-func soakFile(extension string) string {
+func soakFile(extension string) string { return resultFile("soak", extension) }
+
+// resultFile is a file next to the table.
+func resultFile(mode, extension string) string {
 	if *out == "" {
-		return filepath.Join(*work, "soak"+extension)
+		return filepath.Join(*work, mode+extension)
 	}
 	return strings.TrimSuffix(*out, filepath.Ext(*out)) + extension
 }

@@ -79,9 +79,7 @@ func (t *tally) printIfDue(now time.Time) {
 }
 
 func (t *tally) printInterval(now time.Time) {
-	latencies := t.recent.take(&t.total)
-	latencies.Longest = nil
-	printJSON(clusterLine{Workload: "cluster-interval", Seconds: now.Sub(t.counted).Seconds(), Latencies: latencies})
+	printJSON(clusterLine{Workload: "cluster-interval", Seconds: now.Sub(t.counted).Seconds(), Latencies: t.recent.take(&t.total)})
 }
 
 // printTotal prints the last interval and the verdict. answered is the time of the last answer, or zero if the load never began.
