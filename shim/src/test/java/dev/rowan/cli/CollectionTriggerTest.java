@@ -34,8 +34,8 @@ class CollectionTriggerTest {
   @Test
   void aSmallHeapMayGrowByMore() {
     assertThat(collectionsAt(10)).isZero();
-    assertThat(collectionsAt(34)).isZero();
-    assertThat(collectionsAt(35)).isEqualTo(1);
+    assertThat(collectionsAt(26)).isZero();
+    assertThat(collectionsAt(27)).isEqualTo(1);
   }
 
   /** What stays after a collection is in use: it is no reason for the next one. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The revision log in a SQLite file that only this process has open. One connection writes, in WAL
- * mode with a sync for each commit. Two others read at the same time.
+ * mode with a sync for each commit. Others read at the same time.
  *
  * <p>After a failed commit the state of the writer's connection is unknown, so it is closed. The
  * next append opens a new one, and reads from the file whether the batch is there.

@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  * connection on which a call failed is closed, and the next call opens a new one.
  */
 final class SqliteReaders {
-  /** Number of simultaneous reads, besides scans. In WAL mode readers block nobody. */
-  private static final int CONNECTIONS = 2;
+  /**
+   * Number of simultaneous reads, besides scans: two for requests, and one so that events and
+   * pruning don't wait for those. In WAL mode readers block nobody.
+   */
+  private static final int CONNECTIONS = 3;
 
   private final DatabaseFile file;
   private final Interruption interruption;

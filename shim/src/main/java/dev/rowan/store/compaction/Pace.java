@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
  *
  * <pre>
  * clients write 4,000 rows a second, so pruning removes 5,000
- * a step removes 500 rows in 10 ms, so a pause of 90 ms follows
+ * a step waits 4 ms for a commit and removes 500 rows in 10 ms, so a pause of 86 ms follows
  * </pre>
  */
 public final class Pace {
@@ -24,8 +24,11 @@ public final class Pace {
   /** The longest pause, in multiples of the step's time. Pruning gets at least 5 % of the time. */
   private static final int PAUSE_STEPS_MAX = 19;
 
-  /** The same if a client waits for the pruning, or the store needs the space: 25 %. */
-  private static final int URGENT_PAUSE_STEPS_MAX = 3;
+  /** The same if a client or the next compaction waits for the pruning: 25 %. */
+  private static final int AWAITED_PAUSE_STEPS_MAX = 3;
+
+  /** The longest pause after a step that the disk held up. */
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   private final Duration pauseMin;
   private final BooleanSupplier lacksSpace;
@@ -35,11 +38,12 @@ public final class Pace {
   private final AtomicLong written = new AtomicLong();
 
   private volatile long countedNanos;
+  private volatile long lastPauseNanos;
   private volatile boolean hadWriters;
 
   /**
    * @param pauseMin {@code --compaction-sleep-interval}
-   * @param lacksSpace whether the store is near its quota
+   * @param lacksSpace whether the store is near its quota. Every pause is then the shortest
    */
   public Pace(Duration pauseMin, BooleanSupplier lacksSpace, LongSupplier nanoTime) {
     this.pauseMin = pauseMin;
@@ -62,7 +66,7 @@ public final class Pace {
    * The pause after a step.
    *
    * @param removed rows that the step removed
-   * @param awaited whether a client waits for the pruning
+   * @param awaited whether a client or the next compaction waits for the pruning
    */
   Duration pauseAfter(int removed, Duration took, boolean awaited) {
     long now = nanoTime.getAsLong();
@@ -70,12 +74,15 @@ public final class Pace {
     long rows = written.getAndSet(0);
     countedNanos = now;
     hadWriters = rows > 0;
-    if (rows == 0) {
-      return pauseMin;
+    long pauseNanos = 0;
+    if (rows > 0 && !lacksSpace.getAsBoolean()) {
+      long cycleNanos = (long) ((double) elapsedNanos * removed / (LEAD * rows));
+      // The step, and its waits for the disk and for the sequencer.
+      long busyNanos = elapsedNanos - lastPauseNanos;
+      long longestNanos = took.toNanos() * (awaited ? AWAITED_PAUSE_STEPS_MAX : PAUSE_STEPS_MAX);
+      pauseNanos = Math.min(cycleNanos - busyNanos, Math.min(longestNanos, PAUSE_MAX.toNanos()));
     }
-    long dueNanos = (long) ((double) elapsedNanos * removed / (LEAD * rows));
-    int stepsMax = awaited || lacksSpace.getAsBoolean() ? URGENT_PAUSE_STEPS_MAX : PAUSE_STEPS_MAX;
-    long pauseNanos = Math.min(dueNanos - took.toNanos(), stepsMax * took.toNanos());
-    return Duration.ofNanos(Math.max(pauseNanos, pauseMin.toNanos()));
+    lastPauseNanos = Math.max(pauseNanos, pauseMin.toNanos());
+    return Duration.ofNanos(lastPauseNanos);
   }
 }

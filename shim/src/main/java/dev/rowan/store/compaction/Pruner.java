@@ -320,7 +320,8 @@ public final class Pruner {
     byte[] next = garbage.next();
     int removed = Math.max(0, Math.min(pruned.to(), garbage.ids().length) - from);
     size.took(removed, pruned.took());
-    Duration pause = pace.pauseAfter(removed, pruned.took(), isAwaited());
+    boolean behind = prunableTo.getAsLong() > pruningTo();
+    Duration pause = pace.pauseAfter(removed, pruned.took(), behind || isAwaited());
     if (pruned.to() < garbage.units()) {
       long dueNanos = System.nanoTime() + pause.toNanos();
       schedule(() -> prepare(garbage, pruned.to(), dueNanos), Duration.ZERO);

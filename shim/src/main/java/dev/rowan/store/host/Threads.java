@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
 
-  /** Threads that ask the database for what is not in memory; SQLite has as many connections. */
+  /** Threads that ask the database for what is not in memory. SQLite has a connection for each. */
   private static final int READERS = 2;
 
   /** Reads that wait for a reader at most. */

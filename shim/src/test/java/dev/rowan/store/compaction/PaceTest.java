@@ -5,72 +5,90 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PaceTest {
   private static final Duration PAUSE_MIN = Duration.ofMillis(10);
-  private static final Duration STEP = Duration.ofMillis(10);
   private static final int STEP_ROWS = 500;
 
   private long nanos;
+  private long writtenRows;
   private boolean lacksSpace;
+  private boolean awaited;
+  private Duration step = Duration.ofMillis(10);
+  private Duration sequencerWait = Duration.ZERO;
   private final Pace pace = new Pace(PAUSE_MIN, () -> lacksSpace, () -> nanos);
 
-  private Duration pauseAfterASecondWith(int writtenRows, boolean awaited) {
-    nanos += Duration.ofSeconds(1).toNanos();
-    pace.written(writtenRows);
-    return pace.pauseAfter(STEP_ROWS, STEP, awaited);
+  /** Prunes next to writers, and returns the last pause. */
+  private Duration prune(long rows, int writesPerSecond) {
+    Duration pause = Duration.ZERO;
+    for (long left = rows; left > 0; left -= STEP_ROWS) {
+      nanos += pause.plus(sequencerWait).plus(step).toNanos();
+      long due = writesPerSecond * nanos / Duration.ofSeconds(1).toNanos();
+      pace.written((int) (due - writtenRows));
+      writtenRows = due;
+      pause = pace.pauseAfter(STEP_ROWS, step, awaited);
+    }
+    return pause;
+  }
+
+  private Duration pauseAt(int writesPerSecond) {
+    return prune(10 * STEP_ROWS, writesPerSecond);
   }
 
   @Test
   void storeWithoutWritersIsPrunedAtFullSpeed() {
-    assertThat(pauseAfterASecondWith(0, false)).isEqualTo(PAUSE_MIN);
+    assertThat(pauseAt(0)).isEqualTo(PAUSE_MIN);
     assertThat(pace.hasWriters()).isFalse();
   }
 
   @Test
   void pruningIsAQuarterFasterThanTheWriters() {
-    assertThat(pauseAfterASecondWith(4_000, false)).hasMillis(90);
+    sequencerWait = Duration.ofMillis(4);
+
+    assertThat(pauseAt(4_000)).hasMillis(86);
     assertThat(pace.hasWriters()).isTrue();
   }
 
   @Test
   void fewWritesLeavePruningATwentiethOfTheTime() {
-    assertThat(pauseAfterASecondWith(1, false)).hasMillis(190);
+    assertThat(pauseAt(100)).hasMillis(190);
   }
 
   @Test
   void manyWritesLeaveTheConfiguredPause() {
-    assertThat(pauseAfterASecondWith(100_000, false)).isEqualTo(PAUSE_MIN);
+    assertThat(pauseAt(100_000)).isEqualTo(PAUSE_MIN);
   }
 
   @Test
   void clientThatWaitsGetsAQuarterOfTheTime() {
-    assertThat(pauseAfterASecondWith(1, true)).hasMillis(30);
+    awaited = true;
+
+    assertThat(pauseAt(100)).hasMillis(30);
   }
 
   @Test
-  void storeNearItsQuotaGetsAQuarterOfTheTime() {
+  void storeNearItsQuotaIsPrunedAtFullSpeed() {
     lacksSpace = true;
 
-    assertThat(pauseAfterASecondWith(1, false)).hasMillis(30);
+    assertThat(pauseAt(100)).isEqualTo(PAUSE_MIN);
+  }
+
+  @Test
+  void stepThatTheDiskHeldUpDoesNotSuspendPruning() {
+    step = Duration.ofSeconds(5);
+
+    assertThat(pauseAt(5)).hasSeconds(1);
   }
 
   /** The rows of one interval between compactions are gone before the next one ends. */
   @ParameterizedTest
-  @ValueSource(ints = {3, 50, 1_000, 4_000, 15_000})
-  void garbageNeverPilesUp(int rowsPerSecond) {
+  @CsvSource({"3,0", "50,2", "1000,0", "4000,40", "15000,0", "15000,10"})
+  void garbageNeverPilesUp(int writesPerSecond, int waitMillis) {
     Duration interval = Duration.ofMinutes(5);
-    long written = 0;
-    Duration pause = Duration.ZERO;
+    sequencerWait = Duration.ofMillis(waitMillis);
 
-    for (long left = rowsPerSecond * interval.toSeconds(); left > 0; left -= STEP_ROWS) {
-      nanos += pause.plus(STEP).toNanos();
-      long due = rowsPerSecond * nanos / Duration.ofSeconds(1).toNanos();
-      pace.written((int) (due - written));
-      written = due;
-      pause = pace.pauseAfter(STEP_ROWS, STEP, false);
-    }
+    prune(writesPerSecond * interval.toSeconds(), writesPerSecond);
 
     assertThat(Duration.ofNanos(nanos)).isLessThan(interval);
   }
