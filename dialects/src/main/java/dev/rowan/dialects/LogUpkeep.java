@@ -44,6 +44,12 @@ public interface LogUpkeep {
   @Nullable History history();
 
   /**
+   * Sets or removes the mark of a store that follows another one ({@link Schema#FOLLOWER}). If the
+   * log isn't shared, the appending thread calls it.
+   */
+  void markFollower(boolean follows) throws LogException;
+
+  /**
    * Uses a pause between requests for upkeep, such as a checkpoint. Takes a few milliseconds.
    *
    * @return whether to call it again, even if nothing is written meanwhile

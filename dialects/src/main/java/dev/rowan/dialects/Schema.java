@@ -20,6 +20,12 @@ public final class Schema {
   /** Version of a store with the history's tables, and of the newest migration. */
   public static final int HISTORY = 2;
 
+  /**
+   * Added to the stored version while the store follows another one. An older Rowan then rejects
+   * the store, instead of serving it as its owner.
+   */
+  public static final int FOLLOWER = 100;
+
   /** The files of the migrations. The first one makes version 1. */
   public static final List<String> MIGRATIONS = List.of("V1__log.sql", "V2__history.sql");
 
@@ -27,6 +33,16 @@ public final class Schema {
   public static final String RECORD = "rowan_schema_history";
 
   private Schema() {}
+
+  /** Whether a stored version is that of a store which follows another one. */
+  public static boolean isFollower(int stored) {
+    return stored == FOLLOWER + LOG || stored == FOLLOWER + HISTORY;
+  }
+
+  /** The version of the tables that a stored version stands for. */
+  public static int ofTables(int stored) {
+    return isFollower(stored) ? stored - FOLLOWER : stored;
+  }
 
   /**
    * Whether a database needs a migration.

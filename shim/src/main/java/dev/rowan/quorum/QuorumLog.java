@@ -331,6 +331,14 @@ public final class QuorumLog implements SharedLog {
     return file.log().history() == null ? null : new MemberHistory(file, machine::move);
   }
 
+  /** A quorum always owns its store. */
+  @Override
+  public void markFollower(boolean follows) {
+    if (follows) {
+      throw new IllegalStateException("a quorum cannot follow");
+    }
+  }
+
   @Override
   public boolean idle() throws LogException {
     file.idle();

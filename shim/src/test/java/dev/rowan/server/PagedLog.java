@@ -123,6 +123,13 @@ final class PagedLog implements SharedLog {
   }
 
   @Override
+  public void markFollower(boolean follows) throws LogException {
+    synchronized (log) {
+      log.markFollower(follows);
+    }
+  }
+
+  @Override
   public boolean idle() throws LogException {
     synchronized (log) {
       return log.idle();

@@ -111,7 +111,8 @@ final class Ownership {
     if (!own) {
       return 0;
     }
-    return Math.toIntExact(database.sql().number(connection, Rendered.SCHEMA_VERSION));
+    return Schema.ofTables(
+        Math.toIntExact(database.sql().number(connection, Rendered.SCHEMA_VERSION)));
   }
 
   private Finding finding(int wanted) throws SQLException {

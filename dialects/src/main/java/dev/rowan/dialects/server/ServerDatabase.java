@@ -245,11 +245,31 @@ public abstract class ServerDatabase {
   final void addHistory() throws LogException {
     try {
       examine(Schema.HISTORY);
+      boolean follower = version < Schema.HISTORY && isFollower();
       migrateTo(Schema.HISTORY);
+      if (follower) {
+        // The migration has set the plain version.
+        try (Connection connection = openingSource().getConnection()) {
+          markFollower(connection, true);
+        }
+      }
       historyRejected = false;
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);
     }
+  }
+
+  private boolean isFollower() throws SQLException {
+    try (Connection connection = openingSource().getConnection()) {
+      return Schema.isFollower(Math.toIntExact(sql().number(connection, Rendered.SCHEMA_VERSION)));
+    }
+  }
+
+  /** Adds {@link Schema#FOLLOWER} to the stored version or subtracts it, unless that is done. */
+  final void markFollower(Connection connection, boolean follows) throws SQLException {
+    int from = follows ? 0 : Schema.FOLLOWER;
+    int step = follows ? Schema.FOLLOWER : -Schema.FOLLOWER;
+    sql().update(connection, Rendered.MOVE_SCHEMA_VERSION, step, from, from + Schema.HISTORY);
   }
 
   /** Fails only at the last attempt: Flyway may fail where several instances start at once. */

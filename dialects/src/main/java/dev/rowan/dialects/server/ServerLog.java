@@ -310,6 +310,16 @@ public abstract class ServerLog implements SharedLog {
   }
 
   @Override
+  public final void markFollower(boolean follows) throws LogException {
+    connections.call(
+        "setting the format of",
+        connection -> {
+          database.markFollower(connection, follows);
+          return connection;
+        });
+  }
+
+  @Override
   public final @Nullable History history() {
     return hasHistory() ? ownHistory() : null;
   }

@@ -44,7 +44,9 @@ public abstract class ServerReads {
 
   /** Takes note of the tables' version, which another instance may have raised. */
   protected final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
-    if (!hasHistory && schemaVersion >= Schema.HISTORY && database.ownsHistory(connection)) {
+    if (!hasHistory
+        && Schema.ofTables(schemaVersion) >= Schema.HISTORY
+        && database.ownsHistory(connection)) {
       hasHistory = true;
     }
   }

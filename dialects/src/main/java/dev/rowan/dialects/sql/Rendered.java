@@ -38,6 +38,8 @@ public enum Rendered {
   DELETE_HEADS,
   /** Selects a server's schema version. */
   SCHEMA_VERSION,
+  /** Adds a number to a server's schema version, if that is above one number and up to another. */
+  MOVE_SCHEMA_VERSION,
   /** Inserts or renews an instance: id, member id, name, client URLs, and the URLs again. */
   ANNOUNCE,
   /** Deletes instances that were last seen a day ago, or in the future: the clock was set back. */

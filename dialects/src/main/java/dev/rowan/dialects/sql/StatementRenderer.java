@@ -125,6 +125,10 @@ public final class StatementRenderer {
       case NEWEST_POSITION -> select(max(HEAD.POSITION)).from(HEAD);
       case DELETE_HEADS -> deleteFrom(HEAD).where(between(HEAD.POSITION));
       case SCHEMA_VERSION -> select(STORE.SCHEMA_VERSION).from(STORE);
+      case MOVE_SCHEMA_VERSION -> {
+        Field<Long> version = STORE.SCHEMA_VERSION.coerce(Long.class);
+        yield update(STORE).set(version, version.plus(number())).where(between(version));
+      }
       case ANNOUNCE ->
           insertInto(
                   Tables.INSTANCE,

@@ -68,6 +68,9 @@ final class DatabaseFile implements AutoCloseable {
   /** Whether the store has the history's tables. */
   private volatile boolean hasHistory;
 
+  /** Whether the store has the mark of a follower. */
+  private volatile boolean follower;
+
   /** Identifies the file even if it is renamed; null if the file system doesn't support that. */
   private @Nullable Object served;
 
@@ -216,7 +219,9 @@ final class DatabaseFile implements AutoCloseable {
       boolean copied = !isWal(statement);
       // VACUUM INTO doesn't copy this mode.
       statement.execute("PRAGMA journal_mode = WAL");
-      version = number(statement, "PRAGMA user_version");
+      int stored = number(statement, "PRAGMA user_version");
+      version = Schema.ofTables(stored);
+      follower = Schema.isFollower(stored);
       hasHistory = version == Schema.HISTORY;
       if (copied && hasHistory) {
         SqliteHistoryWriter.recount(statement);
@@ -245,7 +250,8 @@ final class DatabaseFile implements AutoCloseable {
       }
       for (String name : Schema.MIGRATIONS.subList(found, wanted)) {
         String sql = migration(name).replace("${clusterId}", Long.toString(clusterId));
-        statement.executeUpdate("BEGIN IMMEDIATE;\n" + sql + "\nCOMMIT");
+        String mark = follower ? "PRAGMA user_version = " + (Schema.FOLLOWER + wanted) + ";" : "";
+        statement.executeUpdate("BEGIN IMMEDIATE;\n" + sql + "\n" + mark + "COMMIT");
       }
     } catch (SQLException e) {
       throw SqliteErrors.translate(e, "creating the tables of " + path);
@@ -270,6 +276,26 @@ final class DatabaseFile implements AutoCloseable {
     migrate(Schema.LOG, Schema.HISTORY, 0);
     hasHistory = true;
     return true;
+  }
+
+  /** Sets or removes the mark of a follower, between two transactions of the writer. */
+  void markFollower(boolean follows) throws LogException {
+    if (follows == follower) {
+      return;
+    }
+    checkInPlace();
+    int version = (follows ? Schema.FOLLOWER : 0) + (hasHistory ? Schema.HISTORY : Schema.LOG);
+    try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate("PRAGMA user_version = " + version);
+      follower = follows;
+    } catch (SQLException e) {
+      throw SqliteErrors.translateWrite(e, "setting the format of " + path, path);
+    }
+  }
+
+  boolean isFollower() {
+    return follower;
   }
 
   boolean hasHistory() {

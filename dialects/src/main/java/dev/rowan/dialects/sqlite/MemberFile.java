@@ -97,6 +97,11 @@ public final class MemberFile implements AutoCloseable {
     return log;
   }
 
+  /** Whether the file is that of a single server which follows another store. */
+  public boolean isFollower() {
+    return log.isFollower();
+  }
+
   /** The newest head, also if its batch isn't in the file yet. */
   public Head head() {
     return head;

@@ -320,6 +320,16 @@ public final class SqliteLog implements RevisionLog {
   }
 
   @Override
+  public void markFollower(boolean follows) throws LogException {
+    checkOpen();
+    file.markFollower(follows);
+  }
+
+  boolean isFollower() {
+    return file.isFollower();
+  }
+
+  @Override
   public boolean idle() throws LogException {
     checkOpen();
     return writes.idle();

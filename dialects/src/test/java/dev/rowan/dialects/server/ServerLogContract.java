@@ -10,6 +10,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.Loaded;
 import dev.rowan.dialects.LogException;
@@ -20,6 +21,8 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.sql.Rendered;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -289,6 +292,33 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     assertThatThrownBy(this::open)
         .isInstanceOf(LogException.Corrupt.class)
         .hasMessageContaining("version 7");
+  }
+
+  /** A version that knows no followers rejects any number above 2. */
+  @Test
+  void aFollowerHasAnotherVersionUntilItsMarkIsRemoved() throws Exception {
+    log.markFollower(true);
+    log.markFollower(true);
+    reopen();
+    assertThat(storedVersion()).isEqualTo(101);
+    assertThat(log.history()).isNull();
+
+    History _ = log.keepHistory(List.of());
+    reopen();
+    assertThat(storedVersion()).isEqualTo(102);
+    assertThat(log.history()).isNotNull();
+
+    log.markFollower(false);
+    log.markFollower(false);
+    assertThat(storedVersion()).isEqualTo(2);
+  }
+
+  private long storedVersion() throws SQLException {
+    ServerDatabase stored = database(database);
+    try (Connection connection = stored.openingSource().getConnection()) {
+      stored.findTables(connection);
+      return stored.sql().number(connection, Rendered.SCHEMA_VERSION);
+    }
   }
 
   /** The next batch, which deletes this many keys. */
