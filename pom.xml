@@ -88,6 +88,8 @@
     <!-- A test fails when it takes longer. An integration test may have to build a Go program. -->
     <test.limit>5m</test.limit>
     <it.limit>15m</it.limit>
+    <!-- Integration tests that run at a time. -->
+    <it.forks>3</it.forks>
     <!-- Seconds after which a module's tests end. JUnit can't limit constructors and static initialisers. -->
     <surefire.timeout>1200</surefire.timeout>
     <failsafe.timeout>2400</failsafe.timeout>

@@ -93,7 +93,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Most tests wait for servers. Each JVM has ports of its own, see Ports. -->
-          <forkCount>3</forkCount>
+          <forkCount>${it.forks}</forkCount>
           <reuseForks>true</reuseForks>
           <!-- In the quick suite, conformance takes longest, and this starts it first. -->
           <runOrder>alphabetical</runOrder>

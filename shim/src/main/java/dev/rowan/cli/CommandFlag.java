@@ -9,6 +9,7 @@ import static dev.rowan.cli.Subcommand.HISTORY;
 import static dev.rowan.cli.Subcommand.IMPORT;
 import static dev.rowan.cli.Subcommand.RESTORE;
 import static dev.rowan.cli.Subcommand.SHOW;
+import static dev.rowan.cli.Subcommand.SWITCH;
 import static dev.rowan.cli.Subcommand.UNDELETE;
 
 import com.google.common.collect.ImmutableSet;
@@ -57,6 +58,14 @@ enum CommandFlag {
   PORT("port <number>", "The local port, for example for ssh -L. Default: a free one.", CONSOLE),
   PREFIX(
       "prefix <text>", "Import only keys that begin with this text. For a running etcd.", IMPORT),
+  CHECK("check", "Only show the lag, and check whether a switch would work.", SWITCH),
+  OBSERVE(
+      "observe <duration>",
+      "How long to look for clients that write to the source directly. Default: 30s; 0s for not at all.",
+      SWITCH),
+  FORCE("force", "Take over from a source that is gone for good. Also ends a freeze.", SWITCH),
+  FREEZE("freeze", "Stop the owner's writes, to restore its snapshot into a new etcd.", SWITCH),
+  FOLLOW(Flag.FOLLOW, "Let the frozen store follow that etcd, which then owns it.", SWITCH),
   ENDPOINTS(
       "endpoints <URL,...>",
       "URLs of the store's servers, of which one has to answer. Default: http://127.0.0.1:2379.",
@@ -114,9 +123,9 @@ enum CommandFlag {
   private static final class Of {
     private static final Subcommand[] READERS = {HISTORY, SHOW, DELETED};
     private static final Subcommand[] NAMED_KEYS = {HISTORY, SHOW, DELETED, UNDELETE};
-    private static final Subcommand[] CLIENTS = {HISTORY, SHOW, DELETED, UNDELETE, CONSOLE};
+    private static final Subcommand[] CLIENTS = {HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, SWITCH};
     private static final Subcommand[] CONNECTIONS = {
-      HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, IMPORT
+      HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, IMPORT, SWITCH
     };
     private static final Subcommand[] DATABASES = {HISTORY, SHOW, DELETED, RESTORE, IMPORT, EXPORT};
     private static final Subcommand[] TRANSFERS = {RESTORE, IMPORT, EXPORT};

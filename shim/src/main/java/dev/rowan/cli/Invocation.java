@@ -14,6 +14,7 @@ import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.quorum.StoppedStore;
 import dev.rowan.server.config.Flags;
@@ -94,6 +95,9 @@ public sealed interface Invocation {
 
   /** Serve a remote store's console on a local port; 0 picks a free one. */
   record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}
+
+  /** Ask a follower to move the ownership, and exit. */
+  record Switch(List<LiveSource> servers, SwitchRequest request) implements Invocation {}
 
   /** Log the notes, then serve. */
   record Serve(ServerConfig config, List<Flags.Note> notes) implements Invocation {}

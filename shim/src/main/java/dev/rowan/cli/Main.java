@@ -83,6 +83,7 @@ public final class Main {
                 console.port(),
                 text -> print(text, out),
                 note -> err.println("rowan: " + note));
+        case Invocation.Switch command -> SwitchCommand.run(command, text -> print(text, out));
         case Invocation.Job job -> {
           String result = job.run(progress);
           progress.end();

@@ -2,6 +2,7 @@ package dev.rowan.cli;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.follow.SourceLost;
 import dev.rowan.quorum.MemberFailure;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.Flags;
@@ -70,7 +71,7 @@ final class Serving {
   /** Ends the process at once: it must not go on without a working store. */
   private static void halt(Throwable cause) {
     Logger log = LoggerFactory.getLogger(Server.class);
-    if (cause instanceof MemberFailure) {
+    if (cause instanceof MemberFailure || cause instanceof SourceLost) {
       log.atError().addMarker(Logging.FATAL).log(cause.getMessage());
     } else {
       log.atError()

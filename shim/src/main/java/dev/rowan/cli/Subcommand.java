@@ -43,6 +43,11 @@ enum Subcommand {
       "Fill an empty store from etcd or kine.",
       TransferOptions.IMPORT_HELP,
       TransferOptions::importing),
+  SWITCH(
+      "[--check]",
+      "Take over from the store that a server follows.",
+      SwitchOptions.HELP,
+      SwitchOptions::parse),
   EXPORT(
       "FILE",
       "Write a store to an etcd snapshot file.",

@@ -89,6 +89,12 @@ final class FirstStart {
     if (found == null) {
       return folder;
     }
+    if (found.follower()) {
+      throw new StartException(
+          file
+              + " follows another store, and a quorum cannot. Start it with --follow and without"
+              + " --initial-cluster, run rowan switch, and grow it into a quorum afterwards");
+    }
     if (!found.seeded()) {
       return grow(folder, found.head());
     }

@@ -46,8 +46,9 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
    * A store that no member has run with.
    *
    * @param seeded whether it was restored for a member; otherwise it is a single server's
+   * @param follower whether it follows another store
    */
-  record Found(Head head, boolean seeded) {}
+  record Found(Head head, boolean seeded, boolean follower) {}
 
   /** Returns null if the file is missing or fresh, or if a member has run with it. */
   static @Nullable Found find(Path file) throws LogException {
@@ -57,7 +58,9 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
     try (MemberFile opened = MemberFile.openExisting(file)) {
       ByteString note = opened.note();
       boolean unused = note.isEmpty() || note.equals(SEEDED);
-      return unused && !opened.head().isFresh() ? new Found(opened.head(), !note.isEmpty()) : null;
+      return unused && !opened.head().isFresh()
+          ? new Found(opened.head(), !note.isEmpty(), opened.isFollower())
+          : null;
     }
   }
 

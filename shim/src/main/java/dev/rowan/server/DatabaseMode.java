@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,19 +65,38 @@ final class DatabaseMode implements Mode {
     return new ClusterService(store, cluster, readers, config.addresses().peers());
   }
 
+  /** Fills an empty store, which nobody has open. */
+  interface Filler {
+    void fill(Endpoint endpoint) throws LogException, StartException;
+  }
+
   @Override
   public Store open(Opening opening) throws LogException, StartException {
+    BackupConfig backup = config.backup();
+    return open(
+        opening,
+        backup != null && config.isOn(Flag.RESTORE_IF_EMPTY)
+            ? endpoint -> restore(opening, backup, endpoint)
+            : null);
+  }
+
+  /**
+   * Opens the store.
+   *
+   * @param filler null if an empty store begins empty
+   */
+  Store open(Opening opening, @Nullable Filler filler) throws LogException, StartException {
     if (!config.isOn(Flag.BEGIN_EMPTY)) {
       EtcdRestore.complete(config.endpoint());
     }
     if (config.endpoint() instanceof Endpoint.Sqlite) {
-      return attempt(opening);
+      return attempt(opening, filler);
     }
     OutageLog outage = new OutageLog("start", System::nanoTime);
     while (true) {
       opening.pages().reached(Stage.DATABASE);
       try {
-        Store loaded = attempt(opening);
+        Store loaded = attempt(opening, filler);
         outage.over();
         return loaded;
       } catch (LogException e) {
@@ -89,7 +109,8 @@ final class DatabaseMode implements Mode {
     }
   }
 
-  private Store attempt(Opening opening) throws LogException, StartException {
+  private Store attempt(Opening opening, @Nullable Filler filler)
+      throws LogException, StartException {
     Endpoint kine = config.kine().endpoint();
     boolean replacesKine = config.kine().replaced();
     Endpoint endpoint =
@@ -99,11 +120,9 @@ final class DatabaseMode implements Mode {
     }
     RevisionLog opened = openLog(endpoint);
     try {
-      BackupConfig backup = config.backup();
-      if (backup != null && config.isOn(Flag.RESTORE_IF_EMPTY) && opened.head().isFresh()) {
-        // A restore needs the log for itself.
+      if (filler != null && opened.head().isFresh()) {
         opened.close();
-        restore(opening, backup, endpoint);
+        filler.fill(endpoint);
         opened = openLog(endpoint);
       }
       checkNotSeeded(opened, endpoint);
@@ -199,7 +218,7 @@ final class DatabaseMode implements Mode {
     }
   }
 
-  private void pause(Opening opening, String awaited) throws StartException {
+  static void pause(Opening opening, String awaited) throws StartException {
     try {
       opening.stopAsked().get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
       throw new StartException("asked to stop while waiting for the " + awaited);

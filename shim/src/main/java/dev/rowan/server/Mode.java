@@ -3,8 +3,11 @@ package dev.rowan.server;
 import dev.rowan.api.access.SurvivorGate;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.follow.TakeoverService;
+import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
+import dev.rowan.support.Parts;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +20,19 @@ import org.jspecify.annotations.Nullable;
 interface Mode {
   /** Opens the store, which is not started yet. May wait for a database or for other members. */
   Store open(Opening opening) throws LogException, StartException;
+
+  /** Starts the mode's own work, after the store has started. The parts close before the store. */
+  default void start(Parts parts) {}
+
+  /** Makes the service behind {@code rowan switch}. */
+  default BindableService takeoverService() {
+    return TakeoverService.absent();
+  }
+
+  /** Null without {@code --follow}. Any thread. */
+  default @Nullable FollowState followState() {
+    return null;
+  }
 
   /** Makes etcd's Cluster service. */
   BindableService clusterService(Store store);

@@ -11,6 +11,7 @@ import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Cluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.model.FollowRows;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,6 +49,9 @@ record Opening(
       loading.complete(null);
     }
     try {
+      if (config.follow() == null) {
+        checkOwner(store, opened);
+      }
       if (!config.isOn(Flag.IGNORE_NEWER_SOURCE)) {
         if (!config.isOn(Flag.BEGIN_EMPTY)) {
           NewerSource.checkNotRestored(store.origin(), config.endpoint(), folders);
@@ -56,9 +60,20 @@ record Opening(
             store.origin(), store.head(), config.endpoint(), config.kine().endpoint(), folders);
       }
       return store;
-    } catch (StartException | RuntimeException e) {
+    } catch (LogException | StartException | RuntimeException e) {
       store.close();
       throw e;
     }
+  }
+
+  private void checkOwner(Store store, RevisionLog opened) throws LogException, StartException {
+    if (!FollowRows.owns(store.replica().ownership())) {
+      throw new StartException(
+          config.endpoint()
+              + " follows another store, or is frozen. Start Rowan with --follow. Only rowan switch"
+              + " makes it the owner");
+    }
+    // A first copy or a switch may have ended halfway.
+    opened.markFollower(false);
   }
 }

@@ -19,6 +19,7 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.FollowConfig;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
@@ -130,6 +131,7 @@ public final class Server implements AutoCloseable {
     Mode mode = mode(config);
     Store store = parts.add(load(mode, new Opening(config, host, starting, stopAsked)));
     store.start();
+    mode.start(parts);
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), file);
     }
@@ -186,6 +188,10 @@ public final class Server implements AutoCloseable {
   }
 
   private Mode mode(ServerConfig config) {
+    FollowConfig source = config.follow();
+    if (source != null) {
+      return new FollowMode(config, source, () -> advertised(config));
+    }
     QuorumConfig quorum = config.quorum();
     return quorum == null
         ? new DatabaseMode(config, () -> advertised(config))

@@ -80,7 +80,9 @@ final class Services {
             new AuthService(store, config.auth().jwt(), passwords).bindService(),
             mode.clusterService(store).bindService(),
             new MaintenanceService(store, snapshots).bindService(),
-            new HistoryService(store, config.timing().requestTimeout(), backups).bindService())
+            mode.takeoverService().bindService(),
+            new HistoryService(store, config.timing().requestTimeout(), backups, mode::followState)
+                .bindService())
         .map(this::guarded)
         .toList();
   }
@@ -94,7 +96,7 @@ final class Services {
   Pages pages(Metrics metrics, HealthMetrics checks, Executor threads) {
     metrics.registry().register(store.resourceMetrics(this::isPublic));
     Health health =
-        new Health(store::whenCurrent, store::view, store::alarms, store.leadership(), checks);
+        new Health(store::whenLinearizable, store::view, store::alarms, store.leadership(), checks);
     var versions = new Pages.Versions(Version.ETCD, Version.ETCD_CLUSTER, Version.ETCD_STORAGE);
     return new Pages(health, metrics.registry(), threads, () -> versions, this::raftStatus);
   }

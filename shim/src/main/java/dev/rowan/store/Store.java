@@ -57,6 +57,7 @@ import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.store.request.Upstream;
 import dev.rowan.store.request.WatchFrame;
 import dev.rowan.store.watch.WatchRequests;
 import dev.rowan.telemetry.metrics.ResourceMetrics;
@@ -99,7 +100,12 @@ public final class Store implements AutoCloseable {
     Readers readers = parts.threads.readsOn(parts.threads.readers, config.requestTimeout());
     reads =
         new KvReads(
-            identity(), authenticator, state.index(), state.values(), this::whenCurrent, readers);
+            identity(),
+            authenticator,
+            state.index(),
+            state.values(),
+            this::whenLinearizable,
+            readers);
   }
 
   /** Opens a store that has no address of its own, and starts it. See {@link #load}. */
@@ -153,7 +159,7 @@ public final class Store implements AutoCloseable {
   }
 
   public void put(PutRequest request, Credentials caller, StreamObserver<PutResponse> reply) {
-    if (!parts.quota.allows(request)) {
+    if (!parts.quota.allows(request) && parts.owns()) {
       parts.quota.reject(reply);
       return;
     }
@@ -176,7 +182,7 @@ public final class Store implements AutoCloseable {
   }
 
   public void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
-    if (!parts.quota.allows(request)) {
+    if (!parts.quota.allows(request) && parts.owns()) {
       parts.quota.reject(reply);
       return;
     }
@@ -210,9 +216,18 @@ public final class Store implements AutoCloseable {
     try {
       Caller caller = authenticator.caller(credentials);
       checks.size(request);
-      parts.sequencer.submit(command, caller, reply);
+      route(command, caller, reply);
     } catch (EtcdException rejection) {
       reply.onError(rejection);
+    }
+  }
+
+  private <R> void route(Command<R> command, Caller caller, StreamObserver<R> reply) {
+    Upstream upstream = parts.upstream;
+    if (upstream != null && command instanceof Command.OfClient<R> ofClient) {
+      upstream.submit(ofClient, caller, reply);
+    } else {
+      parts.sequencer.submit(command, caller, reply);
     }
   }
 
@@ -246,7 +261,7 @@ public final class Store implements AutoCloseable {
   /** Grants a lease. Without an id in the request, the store chooses one. */
   public void leaseGrant(
       LeaseGrantRequest request, Credentials caller, StreamObserver<LeaseGrantResponse> reply) {
-    if (!parts.quota.allowsLease()) {
+    if (!parts.quota.allowsLease() && parts.owns()) {
       parts.quota.reject(reply);
       return;
     }
@@ -312,7 +327,7 @@ public final class Store implements AutoCloseable {
   /** Orders any other command, such as an alarm, with the writes. Checks only the permission. */
   public <R> void submit(Command<R> command, Credentials caller, StreamObserver<R> reply) {
     try {
-      parts.sequencer.submit(command, authenticator.caller(caller), reply);
+      route(command, authenticator.caller(caller), reply);
     } catch (EtcdException rejection) {
       reply.onError(rejection);
     }
@@ -323,13 +338,27 @@ public final class Store implements AutoCloseable {
     return parts.sequencer.submit(command);
   }
 
-  /** Runs a read once {@link #view} has every write that was acknowledged before. */
+  /** Runs a read once {@link #view} has every write that this store acknowledged before. */
   public void whenCurrent(LinearizableRead read) {
     if (parts.sharing == null) {
       read.run();
     } else {
       parts.sharing.gate().whenCurrent(read);
     }
+  }
+
+  /** As {@link #whenCurrent}. A follower also waits for what its source acknowledged before. */
+  public void whenLinearizable(LinearizableRead read) {
+    Upstream upstream = parts.upstream;
+    whenCurrent(
+        upstream == null
+            ? read
+            : LinearizableRead.of(() -> upstream.whenCurrent(read), read::reject));
+  }
+
+  /** The store as a copy of another one. */
+  public Replica replica() {
+    return new Replica(parts);
   }
 
   /** M-1. */

@@ -28,6 +28,9 @@ public record StoreConfig(
     Compaction compaction,
     @Nullable HistoryConfig history) {
 
+  /** etcd's default of --quota-backend-bytes. */
+  private static final long QUOTA_BYTES = 2L << 30;
+
   /** etcd's defaults. */
   public static final StoreConfig DEFAULTS =
       new StoreConfig(
@@ -40,6 +43,11 @@ public record StoreConfig(
           0,
           new Compaction(new Retention.Everything(), 1000, Duration.ofMillis(10)),
           null);
+
+  /** The quota in bytes; negative for no limit. */
+  public long quota() {
+    return quotaBytes == 0 ? QUOTA_BYTES : quotaBytes;
+  }
 
   /**
    * Automatic compaction and pruning.

@@ -33,10 +33,12 @@ import dev.rowan.store.maintenance.HashCalls;
 import dev.rowan.store.maintenance.LongTasks;
 import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.StoreSize;
+import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Upstream;
 import dev.rowan.store.resources.ResourceSizes;
 import dev.rowan.store.resources.ResourceWrites;
 import dev.rowan.store.resources.Resources;
@@ -80,6 +82,9 @@ final class StoreParts {
 
   /** Null unless other instances append to the log too. */
   final @Nullable Sharing sharing;
+
+  /** Null unless the store may follow another one. Set before the start. */
+  volatile @Nullable Upstream upstream;
 
   private final StoreConfig config;
   private final Host host;
@@ -141,7 +146,7 @@ final class StoreParts {
     compactionHashes =
         new CompactionHashes(
             log, state.head().compactRevision(), size, longTasks, this::resumePruning);
-    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
+    quota = new Quota(config.quota(), size, state.alarms(), sequencer, identity.memberId());
     pace = new Pace(config.compaction().stepPause(), quota::isNear, System::nanoTime);
     pruner =
         new Pruner(
@@ -163,6 +168,9 @@ final class StoreParts {
   }
 
   void start() {
+    if (upstream == null) {
+      state.ownership().requireOwner();
+    }
     state.publishTo(new Listener());
     registerMetrics();
     cluster.start(sequencer, threads, host.metrics());
@@ -253,9 +261,14 @@ final class StoreParts {
             config.compaction().retention(),
             () -> state.index().view().revision(),
             System::nanoTime,
-            role.leadership()::leads,
+            () -> role.leadership().leads() && owns(),
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
+  }
+
+  /** Whether this store decides its writes, as far as this instance knows. */
+  boolean owns() {
+    return FollowRows.owns(state.ownership().committed().ownership());
   }
 
   /** Prunes the rows that a hash still needed. */
@@ -285,12 +298,21 @@ final class StoreParts {
       compactionHashes.committed(view);
       pace.written(changes.size());
       pruner.compacted();
+      notifyUpstream();
     }
 
     @Override
     public void reloaded(KeyIndexView view) {
       hub.reloaded(view);
       compactionHashes.reloaded(view);
+      notifyUpstream();
+    }
+
+    private void notifyUpstream() {
+      Upstream followed = upstream;
+      if (followed != null) {
+        followed.published();
+      }
     }
 
     private void count(List<Change> changes) {

@@ -48,6 +48,13 @@ public final class Suite {
   @Tag("backup")
   public @interface Backup {}
 
+  /** Following a running etcd, the switch, and the way back. */
+  @Inherited
+  @Retention(RUNTIME)
+  @Tag("long")
+  @Tag("follow")
+  public @interface Follow {}
+
   /** Kubernetes, K3s, the browser, and the commands of the manual. */
   @Inherited
   @Retention(RUNTIME)

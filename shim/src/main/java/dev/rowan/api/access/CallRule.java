@@ -66,6 +66,7 @@ enum CallRule {
             "RoleRevokePermission"));
     table(CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
     table(USER, "rowanpb.History/", List.of("Activity"));
+    table(ROOT_CHECKED_ONCE, "rowanpb.Takeover/", List.of("Switch"));
     // These services call KV, Lease and Watch with their caller's credentials.
     table(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
     table(

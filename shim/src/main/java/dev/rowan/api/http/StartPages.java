@@ -25,6 +25,7 @@ public final class StartPages {
     DATABASE("waiting for the database"),
     MEMBERS("waiting for the other members"),
     RESTORING("restoring the store from its archive"),
+    COPYING("copying the store that it follows"),
     LOADING("loading the store");
 
     private final String text;

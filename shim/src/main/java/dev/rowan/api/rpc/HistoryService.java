@@ -5,6 +5,7 @@ import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -31,6 +32,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,8 +57,14 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private final HistoryStore history;
 
   private final @Nullable BackupStatus backups;
+  private final Supplier<@Nullable FollowState> follow;
 
-  public HistoryService(Store store, Duration requestTimeout, @Nullable BackupStatus backups) {
+  public HistoryService(
+      Store store,
+      Duration requestTimeout,
+      @Nullable BackupStatus backups,
+      Supplier<@Nullable FollowState> follow) {
+    this.follow = follow;
     this.backups = backups;
     this.store = store;
     this.authenticator = store.authenticator();
@@ -139,6 +147,10 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         store.resources(prefix, readable).setHeader(header());
     if (backups != null) {
       response.setBackup(backups.state());
+    }
+    FollowState state = follow.get();
+    if (state != null) {
+      response.setFollow(state);
     }
     return response.build();
   }

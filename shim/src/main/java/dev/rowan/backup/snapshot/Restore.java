@@ -3,6 +3,7 @@ package dev.rowan.backup.snapshot;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
@@ -109,13 +110,21 @@ public final class Restore {
    * Restores an open file that ends with its SHA-256. The report has the hash of the store's keys.
    *
    * @param name the file's, for messages
+   * @param ownership the row of a store that is to follow the snapshot's source; null for none.
+   *     Alarms then stay at the source
    * @throws CommandException as for a file with a name
    */
   public static RestoreReport restoreHashed(
-      FileChannel file, String name, Endpoint target, Progress progress) throws CommandException {
+      FileChannel file,
+      String name,
+      Endpoint target,
+      @Nullable MetaRow ownership,
+      Progress progress)
+      throws CommandException {
     try {
       long bytes = Checksum.check(file, name, false);
       Source source = Source.of(BoltReader.of(file, bytes), bytes, progress);
+      source.ownership = ownership;
       return restore(source, target.toString(), _ -> RestoreTarget.openHashed(target));
     } catch (IOException e) {
       throw unreadable(name, e);
@@ -145,6 +154,7 @@ public final class Restore {
     /** The data directory; null for a snapshot. */
     private @Nullable Path etcd;
 
+    private @Nullable MetaRow ownership;
     private long read;
 
     private Source(BoltReader file, SnapshotHeader header, long bytes, Progress progress) {
@@ -185,8 +195,14 @@ public final class Restore {
     long compactRevision = source.header.compactRevision();
     RestoredHistory history = new RestoredHistory(compactRevision, target::add);
     source.forEach(EtcdBuckets.KEY, history);
+    MetaRow ownership = source.ownership;
     for (SnapshotBucket kept : SnapshotBucket.values()) {
-      source.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
+      if (ownership == null || kept != SnapshotBucket.ALARM) {
+        source.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
+      }
+    }
+    if (ownership != null) {
+      target.add(ownership);
     }
     source.lastCheck.run();
     long revision = bumped(history.revision(), source.bumpRevision);

@@ -23,6 +23,7 @@ import dev.rowan.proto.etcdserverpb.StatusRequest;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -33,10 +34,11 @@ import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** A connection to a running etcd or Rowan. Not thread safe. */
+/** A connection to a running etcd or Rowan. Safe for any thread. */
 public final class LiveEtcd implements AutoCloseable {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -77,6 +79,29 @@ public final class LiveEtcd implements AutoCloseable {
       connection.shutdownNow();
       throw failed(source, "logging in", e);
     }
+  }
+
+  /** Connects to the first of some servers that answers. */
+  public static LiveEtcd connectAny(List<LiveSource> servers) throws CommandException {
+    CommandException failure = new CommandException("no server is named");
+    for (LiveSource server : servers) {
+      try {
+        LiveEtcd connected = connect(server);
+        if (servers.size() == 1 || connected.answers()) {
+          return connected;
+        }
+        connected.close();
+        failure = new CommandException(server + " doesn't answer");
+      } catch (CommandException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  /** Uses a connection that needs no login, such as one within the process. */
+  public static LiveEtcd over(LiveSource source, ManagedChannel connection) {
+    return new LiveEtcd(source, connection, connection);
   }
 
   private static ChannelCredentials credentials(LiveSource source) throws CommandException {
@@ -138,7 +163,12 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  RangeResponse range(RangeRequest request) {
+  /** Whether the connection is open, so that a call is sent at once. Any thread. */
+  public boolean isConnected() {
+    return connection.getState(false) == ConnectivityState.READY;
+  }
+
+  public RangeResponse range(RangeRequest request) {
     return call(on ->
         KVGrpc.newBlockingStub(on)
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
@@ -160,7 +190,7 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Requests HashKV, for which etcd reads its whole store. */
-  HashKVResponse hash(long revision) {
+  public HashKVResponse hash(long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     return call(on ->
         MaintenanceGrpc.newBlockingStub(on)
@@ -190,7 +220,7 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Whether the server doesn't support a call. kine has no code of its own for that. */
-  static boolean notServed(Status status) {
+  public static boolean notServed(Status status) {
     String text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.UNIMPLEMENTED
         || (status.getCode() == Status.Code.UNKNOWN && text.contains("not supported"));
@@ -222,6 +252,11 @@ public final class LiveEtcd implements AutoCloseable {
   @Override
   public String toString() {
     return source.toString();
+  }
+
+  /** Takes no more calls, and closes the connection once the running ones have ended. */
+  public void closeWhenIdle() {
+    connection.shutdown();
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Imports from a running etcd, by a snapshot that has all revisions, leases, users and roles.
@@ -49,7 +51,7 @@ public final class LiveImport {
     }
     try (LiveEtcd etcd = LiveEtcd.connect(from)) {
       if (from.prefix().isEmpty()) {
-        Optional<Imported> imported = bySnapshot(etcd, to, progress);
+        Optional<Imported> imported = bySnapshot(etcd, to, null, progress);
         if (imported.isPresent()) {
           return imported.get();
         }
@@ -58,8 +60,21 @@ public final class LiveImport {
     }
   }
 
+  /**
+   * Makes the first copy of a follower.
+   *
+   * @param ownership stored in the same transaction
+   * @throws CommandException as for an import
+   */
+  public static Imported follow(LiveEtcd etcd, Endpoint to, MetaRow ownership, Progress progress)
+      throws CommandException {
+    return bySnapshot(etcd, to, ownership, progress)
+        .orElseThrow(() -> new CommandException(etcd + " denies a snapshot"));
+  }
+
   /** Returns empty if the user may not take snapshots. */
-  private static Optional<Imported> bySnapshot(LiveEtcd etcd, Endpoint to, Progress progress)
+  private static Optional<Imported> bySnapshot(
+      LiveEtcd etcd, Endpoint to, @Nullable MetaRow ownership, Progress progress)
       throws CommandException {
     try (TempFile temp = TempFile.open(existing(to.spoolFolder()), 0)) {
       if (!download(etcd, temp, progress.firstHalf())) {
@@ -67,7 +82,7 @@ public final class LiveImport {
       }
       RestoreReport report =
           Restore.restoreHashed(
-              temp.channel(), "the snapshot of " + etcd, to, progress.secondHalf());
+              temp.channel(), "the snapshot of " + etcd, to, ownership, progress.secondHalf());
       return Optional.of(new Imported(report, compare(etcd, report)));
     } catch (IOException e) {
       throw new CommandException("writing a snapshot to a file: " + e.getMessage(), e);
@@ -75,7 +90,7 @@ public final class LiveImport {
   }
 
   /** The nearest existing parent folder. A failed import leaves no new folders behind. */
-  static Path existing(Path folder) {
+  public static Path existing(Path folder) {
     Path found = folder.toAbsolutePath();
     while (!Files.isDirectory(found) && found.getParent() != null) {
       found = found.getParent();

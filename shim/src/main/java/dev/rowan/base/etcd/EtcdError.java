@@ -112,6 +112,12 @@ public enum EtcdError {
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),
+  /** Rowan's own: a follower's users and version stay those of its source. */
+  NOT_OWNER(
+      Code.FAILED_PRECONDITION,
+      "rowan: this store follows another one, or is frozen. Change this after rowan switch"),
+  /** Rowan's own: a command had no effect, and a follower routes it again. No client gets it. */
+  OWNER_CHANGED(Code.UNAVAILABLE, "rowan: the store's owner has changed"),
   /** A bug in Rowan. The log has the details. */
   INTERNAL(Code.INTERNAL, "rowan: internal error, see the server's log");
 

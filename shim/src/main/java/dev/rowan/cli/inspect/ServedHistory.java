@@ -34,20 +34,7 @@ final class ServedHistory implements HistorySource {
 
   /** Connects to the first server that answers. */
   static ServedHistory open(List<LiveSource> servers) throws CommandException {
-    CommandException failure = new CommandException("no server is named");
-    for (LiveSource server : servers) {
-      try {
-        LiveEtcd connected = LiveEtcd.connect(server);
-        if (servers.size() == 1 || connected.answers()) {
-          return new ServedHistory(connected);
-        }
-        connected.close();
-        failure = new CommandException(server + " doesn't answer");
-      } catch (CommandException e) {
-        failure = e;
-      }
-    }
-    throw failure;
+    return new ServedHistory(LiveEtcd.connectAny(servers));
   }
 
   @Override

@@ -134,7 +134,11 @@ final class AnswerCodec {
           case Command.OfClient<?> call -> call.request().getClass();
           case Command.Downgrade _ -> DowngradeRequest.class;
           case Command.Auth<?>(AuthCommand.OfClient<?> call) -> call.request().getClass();
-          case Command.Auth<?> _, Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _ ->
+          case Command.Auth<?> _,
+              Command.ExpireLeases _,
+              Command.BeginTerm _,
+              Command.PutMeta _,
+              Command.OfFollower<?> _ ->
               throw new InvalidProtocolBufferException(
                   command.getClass().getSimpleName() + " has no message as its answer");
         };

@@ -25,7 +25,11 @@ final class CommandCodec {
   /** Whether the leader executes a command on behalf of all members. */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _ -> false;
+      case Command.ExpireLeases _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfFollower<?> _ ->
+          false;
       case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.EndTokens);
       case Command.OfClient<?> _, Command.Downgrade _ -> true;
     };
@@ -45,7 +49,10 @@ final class CommandCodec {
       case Command.OfClient<?> c -> encode(c.request(), to);
       case Command.Downgrade c -> to.setDowngrade(encode(c));
       case Command.Auth<?> c -> encode(c.command(), to);
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _ ->
+      case Command.ExpireLeases _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfFollower<?> _ ->
           throw new IllegalArgumentException("each member carries out " + command + " by itself");
     }
     return to.build();

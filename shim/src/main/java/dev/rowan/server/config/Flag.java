@@ -250,6 +250,11 @@ public enum Flag {
       BACKUP, BOOL, "false", "Put the bucket's name into the path of requests, not into the host."),
   BACKUP_S3_KMS_KEY_ID(BACKUP, TEXT, "", "Let S3 encrypt the objects with this KMS key (SSE-KMS)."),
 
+  FOLLOW(FOLLOWING, URLS, "", "Copy the running etcd or Rowan at these URLs, until rowan switch."),
+  FOLLOW_CACERT(FOLLOWING, PATH, "", "CA certificates (PEM) that verify it. Default: Java's."),
+  FOLLOW_CERT(FOLLOWING, PATH, "", "Client certificate (PEM) for it."),
+  FOLLOW_KEY(FOLLOWING, PATH, "", "Key of that certificate (PEM)."),
+
   AUTH_TOKEN(AUTH, TOKENS, "simple", "Token type: simple, or jwt with etcd's options."),
   AUTH_TOKEN_TTL(AUTH, SECONDS, "300", "Seconds until an unused simple token expires."),
   BCRYPT_COST(AUTH, COST, "10", "Cost of password hashing, from 4 to 31."),
@@ -352,6 +357,7 @@ public enum Flag {
     COMPACTION("Compaction"),
     HISTORY("History"),
     BACKUP("Continuous backup"),
+    FOLLOWING("Following another store"),
     AUTH("Users and tokens"),
     LOGGING("Logging"),
     TRACING("Traces"),

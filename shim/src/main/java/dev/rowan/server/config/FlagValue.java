@@ -71,7 +71,7 @@ public record FlagValue(FlagType type, String text, String label) {
   }
 
   /** A duration of at least 0. */
-  Duration duration() throws UsageException {
+  public Duration duration() throws UsageException {
     try {
       Duration duration =
           type == FlagType.DAYS ? GoDuration.parseWithDays(text) : GoDuration.parse(text);

@@ -32,7 +32,11 @@ public final class Flags {
           Flag.ENABLE_CONSOLE,
           Flag.HISTORY_RETENTION,
           Flag.HISTORY_QUOTA_BYTES,
-          Flag.HISTORY_EXCLUDE);
+          Flag.HISTORY_EXCLUDE,
+          Flag.FOLLOW,
+          Flag.FOLLOW_CACERT,
+          Flag.FOLLOW_CERT,
+          Flag.FOLLOW_KEY);
 
   /** URLs as in etcdctl's --endpoints, or hosts with and without ports. */
   private static final Pattern CLIENTS =

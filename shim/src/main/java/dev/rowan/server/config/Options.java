@@ -97,6 +97,7 @@ public final class Options {
             flags.get(Flag.WARNING_UNARY_REQUEST_DURATION).duration(),
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         quorum,
+        FollowOptions.read(flags, quorum != null),
         BackupOptions.read(flags, endpoint, quorum != null),
         BackupOptions.isOff(flags),
         new ServerConfig.Kine(kine(endpoint), false));

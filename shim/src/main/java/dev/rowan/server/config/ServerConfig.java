@@ -3,6 +3,7 @@ package dev.rowan.server.config;
 import dev.rowan.api.access.JwtKey;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.FollowConfig;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param tracing null if it is off
  * @param http origins and hosts that may use HTTP
  * @param quorum null if this process isn't a member of a quorum
+ * @param follow null without --follow
  * @param backup null without a continuous backup
  * @param endsBackup whether --backup-url is off
  * @param kine where a kine with the same endpoint has its data
@@ -52,6 +54,7 @@ public record ServerConfig(
     Http http,
     Monitoring monitoring,
     @Nullable QuorumConfig quorum,
+    @Nullable FollowConfig follow,
     @Nullable BackupConfig backup,
     boolean endsBackup,
     Kine kine) {
@@ -77,6 +80,7 @@ public record ServerConfig(
         http,
         monitoring,
         quorum,
+        follow,
         backup,
         endsBackup,
         new Kine(kine, true));

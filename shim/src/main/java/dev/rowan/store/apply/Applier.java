@@ -36,6 +36,7 @@ import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
 import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -58,6 +59,7 @@ public final class Applier {
   private final PendingBatch pending;
   private final Lessor leases;
   private final TxnApplier txns;
+  private final FollowApplier follower;
   private final MetaState meta;
   private final CommandAccess access;
   private final AuthAdmin auth;
@@ -75,6 +77,7 @@ public final class Applier {
     this.pending = pending;
     this.leases = pending.leases();
     this.txns = new TxnApplier(pending, identity);
+    this.follower = new FollowApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
     this.auth = new AuthAdmin(pending.auth(), pending::setMeta, pending.position());
@@ -90,6 +93,7 @@ public final class Applier {
    */
   @SuppressWarnings("unchecked") // each case has the response of its command
   public <R> R apply(Command<R> command, Caller caller) throws LogException {
+    follower.checkOwner(command);
     checkAlarms(command);
     access.check(command, caller);
     Object response =
@@ -107,6 +111,7 @@ public final class Applier {
           case Command.Alarm(var request) -> alarm(request);
           case Command.Downgrade change -> downgrade(change.action(), change.target());
           case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
+          case Command.OfFollower<?> step -> follower.apply(step);
           case Command.PutMeta(var row) -> putMeta(row);
           case Command.BeginTerm(var term) -> beginTerm(term);
         };
@@ -250,13 +255,22 @@ public final class Applier {
       leases.renewAll();
     }
     List<Lease> ended = leases.ended(expire.leasesMax(), expire.overdue());
+    if (!follower.owns()) {
+      // Leases expire at the source, and nowhere while the store is frozen.
+      ended.forEach(leases::renew);
+      return 0;
+    }
     ended.forEach(this::end);
     counts.add(metrics -> metrics.leasesExpired(ended.size()));
     return ended.size();
   }
 
   private MetaRow putMeta(MetaRow row) {
-    pending.setMeta(row.bucket(), row.id(), row.blob());
+    if (row.bucket().equals(FollowRows.BUCKET)) {
+      follower.store(row);
+    } else {
+      pending.setMeta(row.bucket(), row.id(), row.blob());
+    }
     return row;
   }
 

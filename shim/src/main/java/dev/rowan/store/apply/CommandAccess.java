@@ -50,7 +50,10 @@ final class CommandAccess {
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
       case Command.Auth<?> _ -> {} // has rules of its own
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _ ->
+      case Command.ExpireLeases _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfFollower<?> _ ->
           state.requireRoot(caller);
     }
   }

@@ -7,17 +7,23 @@ import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * The store's state other than its keys: leases, users and roles, alarms, the downgrade. Each part
- * has meta rows in buckets of its own. Runs on the sequencer's thread.
+ * The store's state other than its keys: leases, users and roles, alarms, the downgrade and the
+ * ownership. Each part has meta rows in buckets of its own. Runs on the sequencer's thread.
  *
  * <p>{@link #rollback} takes back the changes since the last {@link #commit}.
  */
-public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, DowngradeJob downgrade) {
+public record MetaState(
+    Lessor leases,
+    AuthStore auth,
+    AlarmStore alarms,
+    DowngradeJob downgrade,
+    OwnershipStore ownership) {
 
   /**
    * Loads a row at the start.
@@ -40,6 +46,7 @@ public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, Downgr
     leases.clear();
     alarms.clear();
     downgrade.set(null);
+    ownership.clear();
     auth.reset(rows);
     rows.forEach(row -> load(row, Duration.ZERO));
   }
@@ -53,7 +60,16 @@ public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, Downgr
         ByteString blob = row.blob();
         downgrade.set(blob == null ? null : blob.toStringUtf8());
       }
+      case FollowRows.BUCKET -> applyFollow(row);
       default -> auth.apply(row);
+    }
+  }
+
+  /** A new owner gives each lease its whole time, because it has not seen the renewals. */
+  private void applyFollow(MetaRow row) {
+    ownership.apply(row);
+    if (row.id().equals(FollowRows.OWNERSHIP) && FollowRows.owns(ownership.current())) {
+      leases.renewAll();
     }
   }
 
@@ -71,18 +87,15 @@ public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, Downgr
     long leaseId = LeaseRows.leaseId(row.id());
     Lessor.Lease lease = leases.find(leaseId);
     ByteString blob = row.blob();
-    long ttlSeconds = blob == null ? 0 : LeaseRows.ttlSeconds(blob);
-    if (lease != null && lease.ttlSeconds() == ttlSeconds) {
+    if (blob == null) {
+      if (lease != null) {
+        leases.remove(lease);
+      }
+    } else if (lease != null && lease.ttlSeconds() == LeaseRows.ttlSeconds(blob)) {
       leases.renew(lease);
-      return;
-    }
-    if (lease != null) {
-      // Revoked, or revoked and granted again with another time to live. In both cases its keys are
-      // gone.
-      leases.remove(lease);
-    }
-    if (blob != null) {
-      leases.grant(leaseId, ttlSeconds, 0);
+    } else {
+      // If the lease was revoked and granted again, the deletions of its old keys follow.
+      leases.set(leaseId, LeaseRows.ttlSeconds(blob));
     }
   }
 
@@ -91,6 +104,7 @@ public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, Downgr
     leases.commit();
     alarms.commit();
     downgrade.commit();
+    ownership.commit();
     auth.commit();
   }
 
@@ -98,6 +112,7 @@ public record MetaState(Lessor leases, AuthStore auth, AlarmStore alarms, Downgr
     leases.rollback();
     alarms.rollback();
     downgrade.rollback();
+    ownership.rollback();
     auth.rollback();
   }
 }

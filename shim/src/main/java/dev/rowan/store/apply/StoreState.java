@@ -63,7 +63,8 @@ public final class StoreState {
       throws LogException {
     KeyIndex index = new KeyIndex();
     MetaState meta =
-        new MetaState(new Lessor(nanoTime), auth, new AlarmStore(), new DowngradeJob());
+        new MetaState(
+            new Lessor(nanoTime), auth, new AlarmStore(), new DowngradeJob(), new OwnershipStore());
     Loader loader = new Loader(index, meta, leaseGrace);
     Head head = log.load(loader);
     index.publish(head.revision(), head.compactRevision(), head.position());
@@ -204,6 +205,11 @@ public final class StoreState {
   /** The downgrade; for reading what is durable. */
   public DowngradeJob downgrade() {
     return meta.downgrade();
+  }
+
+  /** The ownership; for reading what is durable. */
+  public OwnershipStore ownership() {
+    return meta.ownership();
   }
 
   private static final class Loader implements CommitLog.LoadVisitor {

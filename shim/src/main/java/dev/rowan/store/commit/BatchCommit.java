@@ -9,6 +9,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.Applier;
+import dev.rowan.store.apply.FollowApplier;
 import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
@@ -227,6 +228,10 @@ final class BatchCommit {
             batch,
             queued,
             e.temporary() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE);
+        return null;
+      } catch (FollowApplier.Mismatch e) {
+        log.atError().addKeyValue("error", e.getMessage()).log("the source differs from the copy");
+        drop(batch, queued, EtcdError.CORRUPT);
         return null;
       } catch (RuntimeException e) {
         log.atError().setCause(e).log("a request could not be evaluated");

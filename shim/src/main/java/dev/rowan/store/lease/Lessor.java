@@ -87,6 +87,18 @@ public final class Lessor {
     undo.push(() -> leases.remove(id));
   }
 
+  /** Adds a lease, or gives an existing one another time to live. It keeps its keys. */
+  public void set(long id, long ttlSeconds) {
+    Lease before = leases.get(id);
+    if (before != null) {
+      remove(before);
+    }
+    grant(id, ttlSeconds, 0);
+    if (before != null) {
+      before.keys.forEach(key -> attach(id, key));
+    }
+  }
+
   /** Removes a lease. The caller deletes its keys. */
   public void remove(Lease lease) {
     leases.remove(lease.id);

@@ -27,9 +27,6 @@ import org.slf4j.LoggerFactory;
  * added. Concurrent requests may exceed the quota together.
  */
 public final class Quota {
-  /** etcd's default. */
-  private static final long DEFAULT_BYTES = 2L << 30;
-
   /** The size of a lease, as etcd counts it. */
   private static final int LEASE_BYTES = 64;
 
@@ -44,12 +41,12 @@ public final class Quota {
   /**
    * Creates a quota.
    *
-   * @param configuredBytes 0 for the default, negative for no limit
+   * @param configuredBytes negative for no limit
    * @param memberId the member that raises the alarm
    */
   public Quota(
       long configuredBytes, StoreSize size, AlarmStore alarms, Sequencer sequencer, long memberId) {
-    this.configuredBytes = configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
+    this.configuredBytes = configuredBytes;
     this.size = size;
     this.alarms = alarms;
     this.sequencer = sequencer;

@@ -25,7 +25,12 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.proto.rowanpb.Ownership;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +52,11 @@ public sealed interface Command<R> {
   static boolean renews(Command<?> command) {
     return command instanceof LeaseKeepAlive
         || (command instanceof Auth<?>(var renewal) && renewal instanceof AuthCommand.RenewToken);
+  }
+
+  /** Whether a command changes nothing. */
+  static boolean reads(Command<?> command) {
+    return repeatable(command) && !renews(command);
   }
 
   /**
@@ -137,7 +147,49 @@ public sealed interface Command<R> {
     }
   }
 
-  /** Stores a meta row that no part of the store interprets, and returns it. */
+  /** A command of a store that follows another one. */
+  sealed interface OfFollower<R> extends Command<R> {}
+
+  /**
+   * Copies changes of the source, in the order of the parameters. Returns the leases that the
+   * events name and the store lacks; if there are any, nothing was copied.
+   *
+   * <p>It is rejected with OWNER_CHANGED unless the store still follows, and with CORRUPT if the
+   * events don't continue the store.
+   *
+   * @param takeovers that of the ownership under which the changes were read
+   * @param granted the times to live of leases by their ids, in seconds
+   * @param events whole revisions. Known ones are skipped, except that the first is compared
+   * @param ended leases that are removed unless they have keys
+   * @param compactRevision -1 for none
+   */
+  record Copy(
+      long takeovers,
+      Map<Long, Long> granted,
+      List<Event> events,
+      Set<Long> ended,
+      long compactRevision)
+      implements OfFollower<Set<Long>> {
+    @Override
+    public int sizeBytes() {
+      long bytes = events.stream().mapToLong(Event::getSerializedSize).sum();
+      return (int) Math.min(Integer.MAX_VALUE, OVERHEAD_BYTES + bytes);
+    }
+  }
+
+  /** Returns the times to live of all leases by their ids, in seconds. */
+  record ListLeases() implements OfFollower<Map<Long, Long>> {}
+
+  /**
+   * Replaces the ownership if it is still {@code from}, and returns the stored one. It is rejected
+   * with OWNER_CHANGED otherwise.
+   *
+   * @param leases replace the store's in the same step; null to keep those
+   */
+  record MoveOwnership(Ownership from, Ownership to, @Nullable Map<Long, Long> leases)
+      implements OfFollower<Ownership> {}
+
+  /** Stores a meta row that no command interprets, and returns it. */
   record PutMeta(MetaRow row) implements Command<MetaRow> {}
 
   /** Stores the term of an instance that has just opened the store, and returns it. */

@@ -56,12 +56,17 @@ public final class Authority {
 
   /** Issues a certificate for a server on this machine. etcd is also a client of itself with it. */
   public X509Bundle server() {
+    return serverAt("127.0.0.1");
+  }
+
+  /** The same for a server at another address. */
+  public X509Bundle serverAt(String ip) {
     return built(() ->
         TEMPLATE
             .copy()
             .subject("CN=server")
             .addSanDnsName("localhost")
-            .addSanIpAddress("127.0.0.1")
+            .addSanIpAddress(ip)
             .addExtendedKeyUsageServerAuth()
             .addExtendedKeyUsageClientAuth()
             .buildIssuedBy(root));

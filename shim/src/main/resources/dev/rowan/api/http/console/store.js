@@ -10,6 +10,7 @@ import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
 
 const PARTS_MAX = 50;
+const LAG_SECONDS_MAX = 5;
 const INCIDENTS_MAX = 3;
 const ORDERS = {keys: 'Keys', bytes: 'Size', writes_per_second: 'Writes/s'};
 
@@ -29,6 +30,7 @@ export async function store(place, signal) {
     content: [
       h('h1', {tabindex: -1, id: 'title'}, 'What fills the store'),
       figures(status, list),
+      resources.follow && follow(resources.follow),
       resources.backup ? backup(resources.backup) : h('p', {class: 'quiet'}, 'This server has no continuous backup: --backup-url sets one up.'),
       (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
       recent,
@@ -68,6 +70,22 @@ function figures(status, resources) {
       figure('Writes per second', rate(sum('writes_per_second'))),
     ],
     figure('Revision', number(status.header?.revision ?? 0)));
+}
+
+/** The store that this one follows, or has taken over from. */
+function follow(state) {
+  const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
+  const source = (state.urls ?? []).join(', ');
+  const seconds = Number(state.lag_ms ?? 0) / 1000;
+  const follows = state.phase === 'FOLLOWING' || state.phase === 'SWITCHING';
+  return h('section', {id: 'follow', 'aria-label': 'Source'},
+    h('p', {class: 'quiet'}, follows ? `This store follows ${source}, which decides its writes.` : `This store has taken over from ${source}.`),
+    follows && h('dl', {class: 'figures'},
+      figure('Behind by', `${seconds.toFixed(1)} s`),
+      figure('Revisions behind', number(state.lag_revisions ?? 0))),
+    seconds > LAG_SECONDS_MAX && notice('bad', h('strong', {}, 'The copy has not caught up with its source.'), ' The server’s log has the error.'),
+    state.phase === 'FROZEN' && notice('bad', h('strong', {}, 'The store is frozen.'), ' Writes wait for rowan switch --follow or --force.'),
+    state.source_changed && notice('bad', h('strong', {}, 'The source takes writes after the switch.'), ' Stop it.'));
 }
 
 /** The continuous backup. Only the leader knows its times. */

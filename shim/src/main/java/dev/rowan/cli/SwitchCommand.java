@@ -1,0 +1,39 @@
+package dev.rowan.cli;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
+import io.grpc.StatusRuntimeException;
+import java.util.function.Consumer;
+
+/** Runs {@code rowan switch}: asks a server to do the work, and prints its steps. */
+final class SwitchCommand {
+  private SwitchCommand() {}
+
+  static void run(Invocation.Switch command, Consumer<String> print) throws CommandException {
+    try (LiveEtcd server = LiveEtcd.connectAny(command.servers())) {
+      try {
+        TakeoverGrpc.newBlockingStub(server.channel())
+            .switch_(command.request())
+            .forEachRemaining(step -> print.accept(step.getLine() + "\n"));
+      } catch (StatusRuntimeException e) {
+        throw failed(server, e);
+      }
+    }
+  }
+
+  private static CommandException failed(LiveEtcd server, StatusRuntimeException e) {
+    return switch (e.getStatus().getCode()) {
+      case FAILED_PRECONDITION ->
+          new CommandException("switch: " + e.getStatus().getDescription(), e);
+      case UNIMPLEMENTED ->
+          new CommandException(
+              server + " is an etcd or an older Rowan. Name the follower in --endpoints", e);
+      default ->
+          new CommandException(
+              server.failed("switch", e).getMessage()
+                  + ". Once the server answers, rowan switch --check shows who owns the store",
+              e);
+    };
+  }
+}

@@ -1,0 +1,73 @@
+package dev.rowan.cli;
+
+import dev.rowan.follow.TakeoverService;
+import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.proto.rowanpb.SwitchRequest.Action;
+import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.FlagType;
+import dev.rowan.server.config.FlagValue;
+import dev.rowan.server.config.FollowOptions;
+import dev.rowan.server.config.UsageException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** The command line of {@code rowan switch}. */
+final class SwitchOptions {
+  static final String HELP =
+      """
+      Usage: rowan switch [--check | --force | --freeze | --follow URLS] [flags]
+      Makes a server that runs with --follow the owner of the store. It compares the copy with the
+      source, and refuses while a client writes to the source directly. Then it fences the source, and
+      takes its last writes and leases. Writes pause for a moment, and watches go on.
+      """;
+
+  /** kube-apiserver renews its lease every ten seconds, so this sees each one three times. */
+  private static final Duration OBSERVE = Duration.ofSeconds(30);
+
+  private static final Map<CommandFlag, Action> SWITCHES =
+      Map.of(
+          CommandFlag.CHECK, Action.CHECK,
+          CommandFlag.FORCE, Action.FORCE,
+          CommandFlag.FREEZE, Action.FREEZE);
+
+  private SwitchOptions() {}
+
+  static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
+    Subcommand.SWITCH.rejectMore(given, 0);
+    SwitchRequest.Builder request = SwitchRequest.newBuilder();
+    List<Action> actions = new ArrayList<>();
+    for (Map.Entry<CommandFlag, Action> flag : SWITCHES.entrySet()) {
+      if (flag.getKey().isOn(given)) {
+        actions.add(flag.getValue());
+      }
+    }
+    FlagValue follow = CommandFlag.FOLLOW.value(given);
+    if (follow != null) {
+      actions.add(Action.FOLLOW);
+      FollowOptions.urls(follow).forEach(url -> request.addUrls(url.toString()));
+    }
+    if (actions.size() > 1) {
+      throw new UsageException("switch takes only one of --check, --force, --freeze and --follow");
+    }
+    request.setAction(actions.isEmpty() ? Action.SWITCH : actions.getFirst());
+    request.setObserveMs(observe(given, request.getAction()).toMillis());
+    return new Invocation.Switch(RemoteOptions.servers(given, env), request.build());
+  }
+
+  private static Duration observe(Arguments given, Action action) throws UsageException {
+    FlagValue value = CommandFlag.OBSERVE.value(given);
+    if (value == null) {
+      return OBSERVE;
+    }
+    if (action != Action.SWITCH && action != Action.CHECK) {
+      throw value.error(" is only for a switch and for --check");
+    }
+    Duration time = new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
+    if (time.compareTo(TakeoverService.OBSERVE_MAX) > 0) {
+      throw value.error(" must be at most 10m");
+    }
+    return time;
+  }
+}

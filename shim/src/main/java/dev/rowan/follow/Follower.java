@@ -1,0 +1,208 @@
+package dev.rowan.follow;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.store.request.Upstream;
+import dev.rowan.telemetry.metrics.Registrar;
+import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the parts that keep a store equal to its source, and starts and stops them. One thread
+ * does that; the store calls the methods of {@link Upstream}.
+ *
+ * <pre>
+ * client ── write ──► Relay ──────────► source ── events ──► EventCopier ──► store
+ *        ── read ───► SourcePoller ───► source's revision; then both wait for the LocalCopy
+ * </pre>
+ */
+public final class Follower implements Upstream, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Follower.class);
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final SourcePoller poller;
+  private final EventCopier copier;
+  private final SourceKeeper keeper;
+  private final Relay relay;
+  private final TakeoverService service;
+  private final Map<Loop, Loop.Step> loops = new LinkedHashMap<>();
+
+  /** The store's rows at the last batch. Used by the sequencer's thread. */
+  private Map<ByteString, ByteString> rows;
+
+  /**
+   * Lets a store follow, before it is started.
+   *
+   * @param first made the copy, if the store was empty
+   * @throws StartException if the store isn't a copy, or the certificates can't be read
+   */
+  public static Follower of(
+      Store store,
+      FollowConfig config,
+      Endpoint endpoint,
+      FirstCopy first,
+      Duration requestTimeout,
+      Host host)
+      throws StartException {
+    if (store.replica().rows().isEmpty()) {
+      throw new StartException(
+          "--follow needs an empty store, and %s has data of its own. Name a new place, or remove --follow"
+              .formatted(endpoint));
+    }
+    Timing timing = Timing.of(requestTimeout);
+    var source = new Source(config.urls(), config::connect, timing.answerMax());
+    Ownership ownership = store.replica().ownership();
+    try {
+      if (FollowRows.follows(ownership)) {
+        config.connect(source.urls(ownership).getFirst()).close();
+      }
+    } catch (CommandException e) {
+      throw new StartException("--follow: " + e.getMessage(), e);
+    }
+    log.atInfo()
+        .addKeyValue("phase", ownership.getPhase())
+        .addKeyValue("urls", source.urls(ownership))
+        .log("the store's ownership decides whether this server follows, and which URLs");
+    return new Follower(store, source, first.takeWatch(), folder(endpoint), timing, host);
+  }
+
+  Follower(
+      Store store,
+      Source source,
+      @Nullable SourceWatch first,
+      Path folder,
+      Timing timing,
+      Host host) {
+    this.source = source;
+    copy = new LocalCopy(store, timing.requestMax());
+    lag = new Lag(copy::revision, System::nanoTime);
+    rows = store.replica().rows();
+    var relayed = new RelayedRevisions();
+    var directWrites = new DirectWrites(copy, relayed, timing, folder);
+    Loop polling = new Loop("revision", host, timing.retry());
+    Loop keeping = new Loop("source", host, timing.retry());
+    poller = new SourcePoller(copy, source, lag, timing, host.loop(), polling);
+    copier = new EventCopier(copy, source, lag, timing, folder, first);
+    keeper = new SourceKeeper(copy, source, timing, keeping);
+    relay = new Relay(copy, source, relayed, keeper, polling::wake, timing, host.memory());
+    service =
+        new TakeoverService(new Switch(copy, source, lag, directWrites, copier, timing), host);
+    loops.put(polling, poller::step);
+    loops.put(keeping, keeper::step);
+    loops.put(new Loop("events", host, timing.retry()), copier::step);
+    loops.put(
+        new Loop("ownership", host, timing.retry()),
+        new OwnershipKeeper(copy, directWrites, timing)::step);
+    register(host.metrics().register());
+    store.replica().follow(this);
+  }
+
+  /** The folder for events that wait. */
+  static Path folder(Endpoint endpoint) {
+    return LiveImport.existing(endpoint.spoolFolder());
+  }
+
+  private void register(Registrar register) {
+    register.gauge(
+        "0 if Rowan owns the store, 1 while it follows, 2 during a switch, 3 while it is frozen.",
+        () -> copy.ownership().getPhaseValue(),
+        "rowan_follow_phase");
+    register.gauge(
+        "Revisions of the source that the copy lacks.",
+        lag::revisions,
+        "rowan_follow_lag_revisions");
+    register.gauge(
+        "Time for which the copy has been behind the source, or the source has not answered.",
+        () -> lag.time().toMillis() / 1000.0,
+        "rowan_follow_lag_seconds");
+    register.gauge(
+        "1 if the source takes writes after the switch, else 0.",
+        () -> keeper.hasSourceChanged() ? 1 : 0,
+        "rowan_follow_source_changed");
+  }
+
+  /** Starts the threads, after the store has started. */
+  public void start() {
+    Deadlines deadlines = copy.store.threads().deadlines;
+    deadlines.add(copy::rejectLate);
+    deadlines.add(poller::rejectLate);
+    deadlines.add(relay::rejectLate);
+    loops.forEach(Loop::start);
+  }
+
+  public BindableService service() {
+    return service;
+  }
+
+  /** The state for the console. Any thread. */
+  public FollowState state() {
+    Ownership ownership = copy.ownership();
+    return FollowState.newBuilder()
+        .setPhase(ownership.getPhase())
+        .addAllUrls(source.urls(ownership).stream().map(URI::toString).toList())
+        .setLagRevisions(lag.revisions())
+        .setLagMs(lag.time().toMillis())
+        .setSourceChanged(keeper.hasSourceChanged())
+        .build();
+  }
+
+  @Override
+  public <R> void submit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
+    relay.submit(command, caller, reply);
+  }
+
+  @Override
+  public void whenCurrent(LinearizableRead read) {
+    if (keeper.isAlarmedByOthers() && FollowRows.follows(copy.ownership())) {
+      // Another store may have taken over, and the source would lack its writes.
+      read.reject(EtcdError.CORRUPT.exception());
+    } else {
+      poller.whenCurrent(read);
+    }
+  }
+
+  @Override
+  public void published() {
+    copy.published();
+    Map<ByteString, ByteString> now = copy.store.replica().rows();
+    if (!now.equals(rows)) {
+      rows = now;
+      relay.ownershipMoved();
+      loops.keySet().forEach(Loop::wake);
+    }
+  }
+
+  /** Stops before the store closes. Calls that still wait are rejected. */
+  @Override
+  public void close() {
+    service.stop();
+    relay.close();
+    loops.keySet().forEach(Loop::close);
+    copier.close();
+    source.close();
+    long _ = poller.rejectLate(System.nanoTime() + Long.MAX_VALUE / 2);
+  }
+}

@@ -1,0 +1,313 @@
+package dev.rowan.follow;
+
+import com.google.common.collect.Iterables;
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmResponse;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.etcdserverpb.AuthGrpc;
+import dev.rowan.proto.etcdserverpb.AuthStatusRequest;
+import dev.rowan.proto.etcdserverpb.AuthStatusResponse;
+import dev.rowan.proto.etcdserverpb.Compare;
+import dev.rowan.proto.etcdserverpb.Compare.CompareResult;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
+import dev.rowan.proto.etcdserverpb.LeaseStatus;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.request.Command;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls to one member of the source. They block, and throw {@link StatusRuntimeException},
+ * unless a method says otherwise. Any thread.
+ */
+final class Member implements AutoCloseable {
+  /** The cluster id of a source that isn't known yet. */
+  static final long ANY_CLUSTER = 0;
+
+  /** With this first key and this end, a range has all keys. */
+  static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
+
+  /**
+   * The time to live, in seconds, of a lease that had ended when it was fetched. The deletions of
+   * its keys are then among the events.
+   */
+  static final long ENDED_TTL_SECONDS = 1;
+
+  /** Leases that are fetched at a time. */
+  private static final int LEASES_AT_ONCE = 200;
+
+  final LiveEtcd etcd;
+  private final long clusterId;
+  private final Duration answerMax;
+
+  /** The source's revisions at one moment. */
+  record Position(long revision, long compactRevision) {}
+
+  Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
+    this.etcd = etcd;
+    this.clusterId = clusterId;
+    this.answerMax = answerMax;
+  }
+
+  /** A channel whose calls fail, and whose watches end, if the member has no leader. */
+  Channel led() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    return ClientInterceptors.intercept(
+        etcd.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private <S extends AbstractStub<S>> S soon(Function<Channel, S> stub) {
+    return stub.apply(led()).withDeadlineAfter(answerMax.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Whether a response comes from the expected cluster. */
+  boolean isOfSource(ResponseHeader header) {
+    return clusterId == ANY_CLUSTER || header.getClusterId() == clusterId;
+  }
+
+  /** Throws {@link SourceLost} for a response of another cluster. */
+  ResponseHeader checked(ResponseHeader header) {
+    if (!isOfSource(header)) {
+      throw new SourceLost(
+          "%s is a member of cluster %x, and this store is a copy of cluster %x"
+              .formatted(this, header.getClusterId(), clusterId));
+    }
+    return header;
+  }
+
+  /** Reads the source's newest revision. The member has applied every earlier write then. */
+  long revision() {
+    return read(0).getRevision();
+  }
+
+  /**
+   * Reads the source's revisions, linearizably. Compactions have no event. So this reads at the
+   * known compact revision, and searches the new one if that fails.
+   */
+  Position position(long knownCompactRevision) {
+    long compactRevision = knownCompactRevision;
+    while (true) {
+      ResponseHeader header = readIfKept(Math.max(1, compactRevision));
+      if (header != null) {
+        return new Position(header.getRevision(), compactRevision);
+      }
+      long gone = Math.max(1, compactRevision);
+      compactRevision = revision();
+      while (compactRevision - gone > 1) {
+        long middle = gone + (compactRevision - gone) / 2;
+        if (readIfKept(middle) == null) {
+          gone = middle;
+        } else {
+          compactRevision = middle;
+        }
+      }
+    }
+  }
+
+  private @Nullable ResponseHeader readIfKept(long revision) {
+    try {
+      return read(revision);
+    } catch (StatusRuntimeException e) {
+      if (is(e, EtcdError.FUTURE_REVISION)) {
+        throw wentBackwards(revision(), revision);
+      }
+      if (is(e, EtcdError.COMPACTED)) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  SourceLost wentBackwards(long revision, long known) {
+    return new SourceLost(
+        "the source went backwards: %s is at revision %d, and the copy has revision %d"
+            .formatted(this, revision, known));
+  }
+
+  private ResponseHeader read(long revision) {
+    var request = RangeRequest.newBuilder().setKey(ALL).setCountOnly(true).setRevision(revision);
+    return checked(soon(KVGrpc::newBlockingStub).range(request.build()).getHeader());
+  }
+
+  StatusResponse status() {
+    return soon(MaintenanceGrpc::newBlockingStub).status(StatusRequest.getDefaultInstance());
+  }
+
+  /** Whether the member is a Rowan that follows another store, or is frozen. */
+  boolean follows() {
+    try {
+      var request = HistoryResourcesRequest.getDefaultInstance();
+      return soon(HistoryGrpc::newBlockingStub).resources(request).getFollow().getPhase()
+          != Ownership.Phase.OWN;
+    } catch (StatusRuntimeException e) {
+      if (LiveEtcd.notServed(e.getStatus())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  AuthStatusResponse auth() {
+    return soon(AuthGrpc::newBlockingStub).authStatus(AuthStatusRequest.getDefaultInstance());
+  }
+
+  /** Lists the alarms. This takes a place in the source's log, like a write. */
+  List<AlarmMember> alarms() {
+    return alarm(AlarmRequest.newBuilder().setAction(AlarmAction.GET));
+  }
+
+  /** Raises or disarms the alarm CORRUPT with a member id that no member has. */
+  void fence(AlarmAction action, long id) {
+    alarm(AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(id));
+  }
+
+  private List<AlarmMember> alarm(AlarmRequest.Builder request) {
+    AlarmResponse response = soon(MaintenanceGrpc::newBlockingStub).alarm(request.build());
+    checked(response.getHeader());
+    return response.getAlarmsList();
+  }
+
+  /** Whether the source refuses a deletion, which would change nothing, with CORRUPT. */
+  boolean isFenced() {
+    var never = Compare.newBuilder().setKey(ALL).setResult(CompareResult.LESS).setVersion(0);
+    var deletion =
+        RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(ALL));
+    try {
+      var _ =
+          soon(KVGrpc::newBlockingStub)
+              .txn(TxnRequest.newBuilder().addCompare(never).addSuccess(deletion).build());
+      return false;
+    } catch (StatusRuntimeException e) {
+      if (is(e, EtcdError.CORRUPT)) {
+        return true;
+      }
+      throw e;
+    }
+  }
+
+  /** Lists the leases, with every grant and revocation that was acknowledged before. */
+  Set<Long> leaseIds() {
+    // etcd lists the member's own leases, however far behind it is.
+    long _ = revision();
+    return soon(LeaseGrpc::newBlockingStub)
+        .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+        .getLeasesList()
+        .stream()
+        .map(LeaseStatus::getID)
+        .collect(Collectors.toSet());
+  }
+
+  /** Fetches the times to live with which leases were granted, in seconds. */
+  Map<Long, Long> leases(Collection<Long> ids) throws InterruptedException {
+    Map<Long, Long> found = new HashMap<>();
+    for (List<Long> part : Iterables.partition(ids, LEASES_AT_ONCE)) {
+      var stub = soon(LeaseGrpc::newFutureStub);
+      var calls =
+          part.stream()
+              .map(
+                  id -> stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()))
+              .toList();
+      for (int i = 0; i < part.size(); i++) {
+        long ttlSeconds = LocalCopy.await(calls.get(i)).getGrantedTTL();
+        found.put(part.get(i), ttlSeconds > 0 ? ttlSeconds : ENDED_TTL_SECONDS);
+      }
+    }
+    return found;
+  }
+
+  /** Sends a client's command once. Doesn't block, and the reply must not either. */
+  @SuppressWarnings("unchecked") // each case has the response of its command
+  <R> void send(
+      Command.OfClient<R> command, Duration atMost, int answerBytesMax, StreamObserver<R> reply) {
+    MethodDescriptor<?, ?> method =
+        switch (command) {
+          case Command.Put _ -> KVGrpc.getPutMethod();
+          case Command.DeleteRange _ -> KVGrpc.getDeleteRangeMethod();
+          case Command.Txn _ -> KVGrpc.getTxnMethod();
+          case Command.Compact _ -> KVGrpc.getCompactMethod();
+          case Command.LeaseGrant _ -> LeaseGrpc.getLeaseGrantMethod();
+          case Command.LeaseRevoke _ -> LeaseGrpc.getLeaseRevokeMethod();
+          case Command.LeaseKeepAlive _ -> LeaseGrpc.getLeaseKeepAliveMethod();
+          case Command.LeaseTimeToLive _ -> LeaseGrpc.getLeaseTimeToLiveMethod();
+          case Command.LeaseLeases _ -> LeaseGrpc.getLeaseLeasesMethod();
+          case Command.Alarm _ -> MaintenanceGrpc.getAlarmMethod();
+        };
+    CallOptions options =
+        CallOptions.DEFAULT
+            .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS)
+            .withMaxInboundMessageSize(answerBytesMax)
+            .withExecutor(MoreExecutors.directExecutor());
+    // The call outlives a client that cancels: a check needs to know its revision.
+    Context.ROOT.run(() ->
+        ClientCalls.asyncUnaryCall(
+            etcd.channel().newCall((MethodDescriptor<Message, R>) method, options),
+            command.request(),
+            reply));
+  }
+
+  /** Whether a failure is this error of etcd. */
+  static boolean is(Throwable failure, EtcdError error) {
+    return error.text().equals(Status.fromThrowable(failure).getDescription());
+  }
+
+  /** Describes a failure in a few words. */
+  static String describe(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    Throwable cause = status.getCause();
+    return text.replaceFirst("(?s)\\s*Channel Pipeline: .*", "")
+        + (cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage());
+  }
+
+  @Override
+  public String toString() {
+    return etcd.toString();
+  }
+
+  @Override
+  public void close() {
+    etcd.close();
+  }
+}

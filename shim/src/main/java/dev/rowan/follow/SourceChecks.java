@@ -1,0 +1,106 @@
+package dev.rowan.follow;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.etcdserverpb.AuthStatusRequest;
+import dev.rowan.proto.etcdserverpb.AuthStatusResponse;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.request.AuthCommand;
+import dev.rowan.store.request.Command;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.regex.Pattern;
+
+/** Refuses a source that Rowan cannot follow or take over from, and names the way round. Blocks. */
+final class SourceChecks {
+  /** Earlier versions can't say whether they authenticate their clients. */
+  private static final Pattern TOO_OLD = Pattern.compile("([0-2]\\.|3\\.[0-4]\\.).*");
+
+  private SourceChecks() {}
+
+  /**
+   * Checks the version, the authentication, the ownership and the size. Returns the member's
+   * status.
+   */
+  static StatusResponse checkServable(Member member, long quotaBytes) throws CommandException {
+    StatusResponse status;
+    try {
+      status = member.status();
+      if (TOO_OLD.matcher(status.getVersion()).matches()) {
+        throw new CommandException(
+            "%s is etcd %s. Upgrade it to 3.5 or newer, or stop the clients and use rowan import"
+                .formatted(member, status.getVersion()));
+      }
+      if (member.auth().getEnabled()) {
+        throw authenticates(member);
+      }
+    } catch (StatusRuntimeException e) {
+      if (Member.is(e, EtcdError.USER_EMPTY)
+          || e.getStatus().getCode() == Status.Code.PERMISSION_DENIED) {
+        throw authenticates(member);
+      }
+      if (LiveEtcd.notServed(e.getStatus())) {
+        throw new CommandException(
+            member + " is neither etcd nor Rowan. If it is kine, stop it and use rowan import", e);
+      }
+      throw e;
+    }
+    if (member.follows()) {
+      throw new CommandException(member + " doesn't own its store. Follow the store that does");
+    }
+    if (quotaBytes >= 0 && status.getDbSizeInUse() > quotaBytes) {
+      throw new CommandException(
+          ("%s holds %d bytes, and Rowan's quota is %d. Raise Rowan's --quota-backend-bytes, or"
+                  + " compact the source")
+              .formatted(member, status.getDbSizeInUse(), quotaBytes));
+    }
+    return status;
+  }
+
+  private static CommandException authenticates(Member member) {
+    return new CommandException(
+        member
+            + " has authentication on, and a relayed write would lose its user. Run etcdctl auth"
+            + " disable there, and etcdctl auth enable at Rowan after the switch: users and roles"
+            + " are copied. Or stop the clients and use rowan import");
+  }
+
+  /** Refuses any alarm, except the fences that belong to an ownership. */
+  static void checkAlarms(Member member, Ownership own) throws CommandException {
+    for (AlarmMember alarm : member.alarms()) {
+      boolean ownFence =
+          own.getPhase() == Ownership.Phase.SWITCHING && alarm.getMemberID() == own.getFence();
+      if (!ownFence && !Switch.isAbandoned(alarm, own)) {
+        throw new CommandException(
+            "%s has the alarm %s. %s"
+                .formatted(
+                    member,
+                    alarm.getAlarm(),
+                    alarm.getAlarm() == AlarmType.CORRUPT
+                        ? "If another Rowan has taken over from it, follow that Rowan. Otherwise"
+                            + " repair the source, and run etcdctl alarm disarm there"
+                        : "Compact and defragment it, and run etcdctl alarm disarm there"));
+      }
+    }
+  }
+
+  /** Refuses users and roles that differ from the copy's. Their changes have no events. */
+  static void checkUsers(Member member, LocalCopy copy)
+      throws CommandException, InterruptedException {
+    AuthStatusResponse there = member.auth();
+    AuthStatusResponse here =
+        copy.run(
+            new Command.Auth<>(new AuthCommand.Status(AuthStatusRequest.getDefaultInstance())));
+    if (there.getEnabled()) {
+      throw authenticates(member);
+    }
+    if (there.getAuthRevision() != here.getAuthRevision()) {
+      throw new CommandException(
+          "the users or roles of " + member + " have changed since the copy. Make a new copy");
+    }
+  }
+}

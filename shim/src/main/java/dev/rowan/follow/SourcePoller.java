@@ -1,0 +1,191 @@
+package dev.rowan.follow;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.TimedCall;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.telemetry.tracing.CallTrace;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the source for its revisions: for linearizable reads, and at intervals. One question serves
+ * all reads that wait. The answers also choose the member in use, measure the lag, and reveal
+ * compactions. {@link #step} runs on the thread {@code rowan-follow-revision}.
+ */
+final class SourcePoller {
+  private static final Logger log = LoggerFactory.getLogger(SourcePoller.class);
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final Timing timing;
+  private final Supplier<Executor> home;
+  private final Loop loop;
+  private final Queue<Read> waiting = new ConcurrentLinkedQueue<>();
+  private final Set<Read> unanswered = ConcurrentHashMap.newKeySet();
+
+  /** The source's compact revision, which the copy may not have reached. */
+  private long compactRevision = -1;
+
+  private long takeovers;
+  private @Nullable Member announced;
+
+  SourcePoller(
+      LocalCopy copy, Source source, Lag lag, Timing timing, Supplier<Executor> home, Loop loop) {
+    this.copy = copy;
+    this.source = source;
+    this.lag = lag;
+    this.timing = timing;
+    this.home = home;
+    this.loop = loop;
+  }
+
+  /** A read that continues on the event loop that it came from. */
+  private final class Read extends TimedCall {
+    private final LinearizableRead read;
+    private final Executor loop = home.get();
+
+    Read(LinearizableRead read) {
+      super(System.nanoTime() + timing.requestMax().toNanos(), CallTrace.current());
+      this.read = read;
+      trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
+    }
+
+    void run() {
+      try {
+        loop.execute(this::runHere);
+      } catch (RejectedExecutionException e) {
+        fail(EtcdError.STOPPED.exception());
+      }
+    }
+
+    private void runHere() {
+      try {
+        if (claim()) {
+          unanswered.remove(this);
+          trace().within(read::run);
+        }
+      } catch (RuntimeException e) {
+        log.atError().setCause(e).log("a read failed");
+        answerError(EtcdError.INTERNAL.exception());
+      }
+    }
+
+    @Override
+    protected void answerError(EtcdException error) {
+      unanswered.remove(this);
+      try {
+        read.reject(error);
+      } catch (RuntimeException e) {
+        log.atDebug().setCause(e).log("a caller was gone before its answer");
+      }
+    }
+  }
+
+  /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
+  void whenCurrent(LinearizableRead read) {
+    Ownership ownership = copy.ownership();
+    if (!FollowRows.follows(ownership) && copy.revision() >= ownership.getTakenRevision()) {
+      read.run();
+      return;
+    }
+    Read queued = new Read(read);
+    unanswered.add(queued);
+    waiting.add(queued);
+    loop.wake();
+  }
+
+  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
+  long rejectLate(long nowNanos) {
+    return TimedCall.failLate(unanswered, nowNanos);
+  }
+
+  Duration step() throws InterruptedException {
+    List<Read> reads = new ArrayList<>();
+    for (Read read = waiting.poll(); read != null; read = waiting.poll()) {
+      if (!read.claimed()) {
+        reads.add(read);
+      }
+    }
+    Ownership ownership = copy.ownership();
+    if (!FollowRows.follows(ownership)) {
+      lag.clear();
+      runAfter(copy.reach(ownership, ownership.getTakenRevision()), reads);
+      return timing.compare();
+    }
+    try {
+      runAfter(copy.reach(ownership, ask(ownership)), reads);
+      return timing.poll();
+    } catch (StatusRuntimeException e) {
+      waiting.addAll(reads);
+      throw e;
+    }
+  }
+
+  /** The timer rejects the reads if the copy isn't there in time. */
+  private static void runAfter(CompletableFuture<Void> reached, List<Read> reads) {
+    var _ = reached.thenRun(() -> reads.forEach(Read::run));
+  }
+
+  /** Asks the member in use, or else each of the others once. */
+  private Member.Position ask(Ownership ownership) throws InterruptedException {
+    lag.asked();
+    for (int left = source.urls(ownership).size() - 1; ; left--) {
+      Member member = source.candidate(ownership);
+      try {
+        return ask(member, ownership);
+      } catch (StatusRuntimeException e) {
+        source.failed(member);
+        if (left == 0) {
+          String reason = member + ": " + Member.describe(e);
+          throw Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
+        }
+      } catch (SourceLost e) {
+        source.failed(member);
+        // After a takeover, the store's revisions are its own.
+        if (LocalCopy.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
+          throw e;
+        }
+        throw EtcdError.OWNER_CHANGED.exception();
+      }
+    }
+  }
+
+  private Member.Position ask(Member member, Ownership ownership) {
+    if (takeovers != ownership.getTakeovers()) {
+      takeovers = ownership.getTakeovers();
+      compactRevision = -1;
+    }
+    long known = copy.revision();
+    Member.Position position = member.position(Math.max(compactRevision, copy.compactRevision()));
+    if (position.revision() < known) {
+      throw member.wentBackwards(position.revision(), known);
+    }
+    compactRevision = position.compactRevision();
+    lag.answered(position.revision());
+    source.verified(member, ownership);
+    if (member != announced) {
+      announced = member;
+      log.atInfo().addKeyValue("url", member).log("following a member of the source");
+    }
+    return position;
+  }
+}

@@ -1,0 +1,371 @@
+package dev.rowan.follow;
+
+import com.google.common.base.Joiner;
+import com.google.common.base.Throwables;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.Command;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the ownership: the actions of {@code rowan switch}. Each blocks, and reports its steps.
+ *
+ * <pre>
+ * FOLLOWING ── take over ──► SWITCHING ── fenced, drained ──► OWN ── freeze ──► FROZEN
+ *     ▲  ▲────────── abandon ────┘                                                │
+ *     └───────────────────────────── follow ──────────────────────────────────────┘
+ * </pre>
+ *
+ * <p>There are never two writable stores, because the log orders the two ends of a switch. The step
+ * to OWN is stored only while SWITCHING is, and only after the source has confirmed the fence. The
+ * fence is lifted only after the log lists it as abandoned. No acknowledged write is lost, because
+ * each one precedes the fence, and the copy has the source's last revision before the step to OWN.
+ */
+final class Switch {
+  private static final Logger log = LoggerFactory.getLogger(Switch.class);
+
+  /** Abandoned fences that the ownership lists, in case their alarms arrive late. */
+  private static final int ABANDONED_MAX = 64;
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final DirectWrites directWrites;
+  private final EventCopier copier;
+  private final Timing timing;
+
+  Switch(
+      LocalCopy copy,
+      Source source,
+      Lag lag,
+      DirectWrites directWrites,
+      EventCopier copier,
+      Timing timing) {
+    this.copy = copy;
+    this.source = source;
+    this.lag = lag;
+    this.directWrites = directWrites;
+    this.copier = copier;
+    this.timing = timing;
+  }
+
+  /**
+   * Carries out a request.
+   *
+   * @param report takes lines for the operator
+   * @param cancelled whether the operator has given up. It counts until writes pause
+   * @throws CommandException for a refusal
+   * @throws StatusRuntimeException if the source or the database fails
+   */
+  void run(SwitchRequest request, Consumer<String> report, BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    Ownership ownership = LocalCopy.await(copy.confirmed());
+    Duration observe = Duration.ofMillis(request.getObserveMs());
+    switch (request.getAction()) {
+      case FREEZE -> report.accept(freeze(ownership));
+      case FOLLOW -> follow(ownership, request.getUrlsList(), report);
+      case UNRECOGNIZED -> throw new CommandException("this server doesn't know that action");
+      case CHECK, SWITCH, FORCE -> {
+        if (FollowRows.owns(ownership)) {
+          report.accept("Rowan owns the store, since revision " + ownership.getTakenRevision());
+        } else if (request.getAction() == SwitchRequest.Action.FORCE) {
+          report.accept(force(ownership, cancelled));
+        } else {
+          check(ownership, observe, report);
+          boolean switches =
+              request.getAction() == SwitchRequest.Action.SWITCH && !cancelled.getAsBoolean();
+          report.accept(switches ? takeOver(ownership) : "ready for rowan switch");
+        }
+      }
+    }
+  }
+
+  private void check(Ownership ownership, Duration observe, Consumer<String> report)
+      throws CommandException, InterruptedException {
+    if (ownership.getPhase() != Ownership.Phase.FOLLOWING) {
+      throw new CommandException(
+          ownership.getPhase() == Ownership.Phase.SWITCHING
+              ? "another switch is running. Run rowan switch --check in a few seconds"
+              : "the store is frozen. Run rowan switch --follow URLS, or end the freeze with --force");
+    }
+    report.accept(
+        String.format(
+            Locale.ROOT,
+            "following %s at revision %d, %d revisions and %.1f s behind",
+            Joiner.on(',').join(source.urls(ownership)),
+            copy.revision(),
+            lag.revisions(),
+            lag.time().toMillis() / 1000.0));
+    Member member = member(ownership);
+    long quota = copy.store.status().getDbSizeQuota();
+    var _ = SourceChecks.checkServable(member, quota);
+    SourceChecks.checkAlarms(member, ownership);
+    SourceChecks.checkUsers(member, copy);
+    if (quota >= 0 && copy.store.bytesInUse() >= quota) {
+      throw new CommandException(
+          "the copy takes %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
+              .formatted(copy.store.bytesInUse(), quota));
+    }
+    LocalCopy.await(copy.reach(ownership, member.position(copy.compactRevision())));
+    report.accept(Comparison.of(copy, member));
+    if (observe.isPositive()) {
+      report.accept("looking for direct writes for %d s".formatted(observe.toSeconds()));
+      report.accept(
+          "all %d puts came through Rowan".formatted(directWrites.observe(member, observe)));
+    }
+  }
+
+  private Member member(Ownership ownership) throws CommandException, InterruptedException {
+    long end = System.nanoTime() + timing.answerMax().toNanos();
+    Member member;
+    while ((member = source.ready(ownership)) == null) {
+      if (System.nanoTime() - end > 0) {
+        throw new CommandException(
+            "no member of the source serves; Rowan's log says why. If all are gone for good, use --force");
+      }
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+    }
+    return member;
+  }
+
+  private String takeOver(Ownership following) throws CommandException, InterruptedException {
+    Member member = member(following);
+    // Less is left to copy while writes wait.
+    new SourceLeases(copy, member).copyAll(following, true);
+    LocalCopy.await(copy.reach(following, member.revision()));
+    Ownership switching =
+        following.toBuilder()
+            .setPhase(Ownership.Phase.SWITCHING)
+            .setFence(new SecureRandom().nextLong(1, Long.MAX_VALUE))
+            .build();
+    long started = System.nanoTime();
+    Ownership own;
+    try {
+      var _ = copy.run(new Command.MoveOwnership(following, switching, null));
+      own = copy.run(fence(switching, member));
+    } catch (CommandException | StatusRuntimeException | SourceLost e) {
+      own = settle(switching, e);
+    }
+    long millis = Duration.ofNanos(System.nanoTime() - started).toMillis();
+    log.atInfo()
+        .addKeyValue("revision", own.getTakenRevision())
+        .addKeyValue("millis", millis)
+        .log("took over from the source");
+    return ("Rowan owns the store, since revision %d. Writes paused for %d ms. The source is"
+            + " fenced: stop it now, and never disarm its alarm")
+        .formatted(own.getTakenRevision(), millis);
+  }
+
+  /** Fences the source and drains it. Returns the command that makes this store the owner. */
+  private Command.MoveOwnership fence(Ownership switching, Member member)
+      throws CommandException, InterruptedException {
+    member.fence(AlarmAction.ACTIVATE, switching.getFence());
+    // Of two stores that fence the same source, at least one sees the other's alarm here.
+    SourceChecks.checkAlarms(member, switching);
+    if (!member.isFenced()) {
+      throw new CommandException(member + " takes writes despite its alarm");
+    }
+    Member.Position last = member.position(copy.compactRevision());
+    LocalCopy.await(copy.reach(switching, last));
+    SourceChecks.checkUsers(member, copy);
+    Ownership own =
+        switching.toBuilder()
+            .setPhase(Ownership.Phase.OWN)
+            .setTakeovers(switching.getTakeovers() + 1)
+            .setTakenRevision(last.revision())
+            .build();
+    // Leases without keys count too: kube-apiserver reuses a lease for a minute.
+    return new Command.MoveOwnership(switching, own, new SourceLeases(copy, member).fetch());
+  }
+
+  /** Finds the outcome of a switch that failed. Its last step may have been stored nevertheless. */
+  private Ownership settle(Ownership switching, Exception failure)
+      throws CommandException, InterruptedException {
+    String reason =
+        switch (failure) {
+          case SourceLost lost -> lost.reason;
+          case StatusRuntimeException e when Member.is(e, EtcdError.OWNER_CHANGED) ->
+              "it took too long, or another one ran at the same time";
+          case StatusRuntimeException e -> Member.describe(e);
+          default -> String.valueOf(failure.getMessage());
+        };
+    Ownership now;
+    try {
+      abandon(copy, switching);
+      now = LocalCopy.await(copy.confirmed());
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(
+          "the outcome of the switch is unknown: %s. Run rowan switch --check".formatted(reason),
+          e);
+    }
+    if (now.getTakeovers() == switching.getTakeovers()) {
+      throw new CommandException(
+          "the switch was abandoned: %s. Rowan still follows. Keep it running until it has lifted its"
+                  .formatted(reason)
+              + " fence, which etcdctl alarm list shows");
+    }
+    if (now.getFence() != switching.getFence()) {
+      throw new CommandException("another switch was first. Run rowan switch --check");
+    }
+    return now;
+  }
+
+  /** Ends a switch, unless it has ended already. The {@link SourceKeeper} then lifts its fence. */
+  static void abandon(LocalCopy copy, Ownership switching) throws InterruptedException {
+    List<Long> abandoned = switching.getAbandonedList();
+    Ownership following =
+        switching.toBuilder()
+            .setPhase(Ownership.Phase.FOLLOWING)
+            .clearFence()
+            .clearAbandoned()
+            .addAbandoned(switching.getFence())
+            .addAllAbandoned(abandoned.subList(0, Math.min(abandoned.size(), ABANDONED_MAX - 1)))
+            .build();
+    try {
+      var _ = copy.run(new Command.MoveOwnership(switching, following, null));
+      log.warn("abandoned a switch; the store follows again");
+    } catch (EtcdException e) {
+      if (e.error() != EtcdError.OWNER_CHANGED) {
+        throw e;
+      }
+    }
+  }
+
+  static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
+    return alarm.getAlarm() == AlarmType.CORRUPT
+        && ownership.getAbandonedList().contains(alarm.getMemberID());
+  }
+
+  private String force(Ownership ownership, BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
+    if (ownership.getPhase() == Ownership.Phase.FROZEN) {
+      var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
+      return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
+    }
+    for (URI url : source.urls(ownership)) {
+      checkGone(url, ownership);
+    }
+    do {
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+      if (cancelled.getAsBoolean()) {
+        throw new CommandException("cancelled");
+      }
+    } while (copier.isBusy());
+    String lastAnswer = lag.lastAnswer();
+    own.setTakeovers(ownership.getTakeovers() + 1).clearFence();
+    long taken =
+        copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
+    log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
+    return ("Rowan owns the store, since revision %d, and has every write that it acknowledged. %s."
+            + " May be missing: what clients wrote to the source directly after revision %d, and"
+            + " leases without keys that they were granted there in its last seconds. The source is"
+            + " not fenced: never start it again")
+        .formatted(taken, lastAnswer, taken);
+  }
+
+  /** Any answer shows that a member runs, also an error or a failed TLS handshake. */
+  private void checkGone(URI url, Ownership ownership) throws CommandException {
+    String answer = "";
+    try (Member member = source.connect(url, ownership.getSourceClusterId())) {
+      try {
+        long _ = member.revision();
+      } catch (StatusRuntimeException e) {
+        boolean answered =
+            member.etcd.isConnected() && e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED;
+        if (!answered
+            && Throwables.getCausalChain(e).stream().noneMatch(SSLException.class::isInstance)) {
+          return;
+        }
+        answer = " (" + Member.describe(e) + ")";
+      } catch (SourceLost e) {
+        return; // another cluster has the address
+      }
+    }
+    throw new CommandException(
+        "%s still answers%s, and could take writes. Switch without --force, or stop the source"
+            .formatted(url, answer));
+  }
+
+  private String freeze(Ownership ownership) throws CommandException, InterruptedException {
+    if (FollowRows.follows(ownership)) {
+      throw new CommandException(
+          "Rowan still follows, and the source has every write. Point the clients at the source");
+    }
+    // The snapshot would carry both into the new etcd, which Rowan then couldn't follow.
+    if (copy.store.authenticator().enabled()) {
+      throw new CommandException("authentication is on. Run etcdctl auth disable first");
+    }
+    if (!copy.store.alarms().isEmpty()) {
+      throw new CommandException("the store has an alarm. Run etcdctl alarm disarm first");
+    }
+    copy.mark(true);
+    Ownership frozen = ownership.toBuilder().setPhase(Ownership.Phase.FROZEN).build();
+    var _ = copy.run(new Command.MoveOwnership(ownership, frozen, null));
+    log.atWarn().addKeyValue("revision", copy.revision()).log("froze the store");
+    return ("the store is frozen at revision %d, and writes wait. Restore its snapshot into a new"
+            + " etcd, and run rowan switch --follow URLS")
+        .formatted(copy.revision());
+  }
+
+  /** Follows a source that has the frozen store's keys, or the same source at other URLs. */
+  private void follow(Ownership ownership, List<String> urls, Consumer<String> report)
+      throws CommandException, InterruptedException {
+    boolean frozen = ownership.getPhase() == Ownership.Phase.FROZEN;
+    if (!frozen && ownership.getPhase() != Ownership.Phase.FOLLOWING) {
+      throw new CommandException("the store is not frozen. Run rowan switch --freeze first");
+    }
+    long clusterId = frozen ? Member.ANY_CLUSTER : ownership.getSourceClusterId();
+    for (String url : urls) {
+      try (Member member = source.connect(URI.create(url), clusterId)) {
+        ResponseHeader header = member.checked(checkNewSource(member).getHeader());
+        if (url.equals(urls.getFirst())) {
+          SourceChecks.checkAlarms(member, ownership);
+          SourceChecks.checkUsers(member, copy);
+          report.accept(Comparison.of(copy, member));
+        }
+        clusterId = header.getClusterId();
+      }
+    }
+    Ownership following =
+        ownership.toBuilder()
+            .setPhase(Ownership.Phase.FOLLOWING)
+            .setSourceClusterId(clusterId)
+            .clearFence()
+            .clearUrls()
+            .addAllUrls(urls)
+            .build();
+    copy.mark(true);
+    var _ = copy.run(new Command.MoveOwnership(ownership, following, null));
+    report.accept("Rowan follows %s, which owns the store".formatted(String.join(",", urls)));
+  }
+
+  private StatusResponse checkNewSource(Member member) throws CommandException {
+    try {
+      return SourceChecks.checkServable(member, -1);
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(member + " doesn't answer: " + Member.describe(e), e);
+    }
+  }
+}

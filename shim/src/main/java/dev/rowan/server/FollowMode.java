@@ -1,0 +1,87 @@
+package dev.rowan.server;
+
+import dev.rowan.api.http.StartPages;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.FirstCopy;
+import dev.rowan.follow.FollowConfig;
+import dev.rowan.follow.Follower;
+import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.Store;
+import dev.rowan.support.Parts;
+import io.grpc.BindableService;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A server over a file or a shared database that follows another store, or has taken over. */
+final class FollowMode implements Mode {
+  private final ServerConfig config;
+  private final FollowConfig source;
+  private final DatabaseMode database;
+  private @Nullable Follower follower;
+
+  FollowMode(ServerConfig config, FollowConfig source, Supplier<List<String>> clientUrls) {
+    this.config = config;
+    this.source = source;
+    this.database = new DatabaseMode(config, clientUrls);
+  }
+
+  @Override
+  public Store open(Opening opening) throws LogException, StartException {
+    try (var first = new FirstCopy(source, config.store().quota(), opening.stopAsked())) {
+      opening
+          .host()
+          .metrics()
+          .register()
+          .gauge(
+              "The part of the first copy that is done.", first::done, "rowan_follow_copy_ratio");
+      Store store = database.open(opening, endpoint -> copy(first, endpoint, opening));
+      try {
+        Duration timeout = config.timing().requestTimeout();
+        follower = Follower.of(store, source, config.endpoint(), first, timeout, opening.host());
+        return store;
+      } catch (StartException | RuntimeException e) {
+        store.close();
+        throw e;
+      }
+    }
+  }
+
+  /** Waits for a source that doesn't answer, as for a database. */
+  private static void copy(FirstCopy first, Endpoint endpoint, Opening opening)
+      throws LogException, StartException {
+    opening.pages().reached(StartPages.Stage.COPYING);
+    while (!first.attempt(endpoint)) {
+      DatabaseMode.pause(opening, "source");
+    }
+  }
+
+  private Follower follower() {
+    return Objects.requireNonNull(follower);
+  }
+
+  @Override
+  public void start(Parts parts) {
+    parts.add(follower()).start();
+  }
+
+  @Override
+  public BindableService clusterService(Store store) {
+    return database.clusterService(store);
+  }
+
+  @Override
+  public BindableService takeoverService() {
+    return follower().service();
+  }
+
+  @Override
+  public FollowState followState() {
+    return follower().state();
+  }
+}

@@ -1,0 +1,73 @@
+package dev.rowan.store.apply;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.model.FollowRows;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The {@link FollowRows} of a store. Used by the sequencer's thread alone, except {@link
+ * #committed}.
+ *
+ * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
+ */
+public final class OwnershipStore {
+  private static final Rows NONE = new Rows(Ownership.getDefaultInstance(), Map.of());
+
+  private Rows current = NONE;
+  private volatile Rows committed = NONE;
+  private boolean ownerOnly;
+
+  /** The ownership, and the content of all rows by their ids. */
+  public record Rows(Ownership ownership, Map<ByteString, ByteString> all) {}
+
+  /** The ownership with the changes that are not durable yet. */
+  Ownership current() {
+    return current.ownership;
+  }
+
+  /** What is durable. It changes just before the index is published. Any thread. */
+  public Rows committed() {
+    return committed;
+  }
+
+  /**
+   * Makes the store fail when another instance gives the ownership up. Without a connection to the
+   * source, this instance would serve stale reads.
+   */
+  public void requireOwner() {
+    ownerOnly = true;
+  }
+
+  /** Sets or removes a row. */
+  void apply(MetaRow row) {
+    Map<ByteString, ByteString> all = new HashMap<>(current.all);
+    ByteString blob = row.blob();
+    Ownership ownership = current.ownership;
+    if (blob == null) {
+      all.remove(row.id());
+    } else {
+      all.put(row.id(), blob);
+      ownership = row.id().equals(FollowRows.OWNERSHIP) ? FollowRows.ownership(blob) : ownership;
+    }
+    if (ownerOnly && !FollowRows.owns(ownership)) {
+      throw new IllegalStateException(
+          "another instance has frozen the store, or lets it follow. Start this one with --follow");
+    }
+    current = new Rows(ownership, Map.copyOf(all));
+  }
+
+  void clear() {
+    current = NONE;
+  }
+
+  void commit() {
+    committed = current;
+  }
+
+  void rollback() {
+    current = committed;
+  }
+}

@@ -1,0 +1,48 @@
+package dev.rowan.store.model;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.rowanpb.Ownership;
+
+/**
+ * The meta rows of a store that follows or has followed another one: its {@link Ownership}, and
+ * notes that its instances exchange. Snapshots, copies and archives leave them out.
+ */
+public final class FollowRows {
+  /** The meta bucket of these rows. */
+  public static final String BUCKET = "follow";
+
+  /** The id of the ownership's row. */
+  public static final ByteString OWNERSHIP = ByteString.copyFromUtf8("ownership");
+
+  private FollowRows() {}
+
+  public static MetaRow row(Ownership ownership) {
+    return new MetaRow(BUCKET, OWNERSHIP, ownership.toByteString());
+  }
+
+  /**
+   * Decodes the ownership.
+   *
+   * @throws IllegalStateException if the content is something else: the store is damaged
+   */
+  public static Ownership ownership(ByteString blob) {
+    try {
+      return Ownership.parseFrom(blob);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the ownership's row in the meta table is damaged", e);
+    }
+  }
+
+  /** Whether the source decides the writes. */
+  public static boolean follows(Ownership ownership) {
+    return ownership.getPhase() == Ownership.Phase.FOLLOWING
+        || ownership.getPhase() == Ownership.Phase.SWITCHING;
+  }
+
+  /** Whether this store decides its writes. */
+  public static boolean owns(Ownership ownership) {
+    return ownership.getPhase() == Ownership.Phase.OWN;
+  }
+}

@@ -1,0 +1,153 @@
+package dev.rowan.follow;
+
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.raft.RaftConfig.Listener;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** The way from one instance to the source. It loses, delays and cuts calls. Any thread. */
+final class FaultyLink implements ClientInterceptor {
+  private final Faults faults;
+  private final Runnable crash;
+  private final Runnable stall;
+  private final Queue<AlarmRequest> late;
+  private final Set<ClientCall<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Makes a link.
+   *
+   * @param late receives the alarms that are still on their way
+   */
+  FaultyLink(Faults faults, Runnable crash, Runnable stall, Queue<AlarmRequest> late) {
+    this.faults = faults;
+    this.crash = crash;
+    this.stall = stall;
+    this.late = late;
+  }
+
+  /** Ends the running calls, whose requests may have had their effect. */
+  void breakCalls() {
+    open.forEach(call -> call.cancel("cut", null));
+  }
+
+  @Override
+  public <Q, R> ClientCall<Q, R> interceptCall(
+      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+    boolean ofSwitch = Thread.currentThread().getName().equals("rowan-switch");
+    Faults.Kind fault = ofSwitch ? faults.step() : Faults.Kind.NONE;
+    if (fault == Faults.Kind.STALL) {
+      stall.run();
+    } else if (fault == Faults.Kind.CRASH_BEFORE) {
+      crash.run();
+    }
+    boolean lost = fault == Faults.Kind.LOSE_REQUEST || fault == Faults.Kind.ARRIVE_LATE;
+    return lost || faults.crashed || faults.cut
+        ? new Unsent<>(fault == Faults.Kind.ARRIVE_LATE)
+        : new Sent<>(next.newCall(method, options), fault);
+  }
+
+  private final class Unsent<Q, R> extends ClientCall<Q, R> {
+    private final boolean arrives;
+
+    Unsent(boolean arrives) {
+      this.arrives = arrives;
+    }
+
+    @Override
+    public void start(Listener<R> listener, Metadata headers) {
+      listener.onClose(Status.UNAVAILABLE.withDescription("lost"), new Metadata());
+    }
+
+    @Override
+    public void sendMessage(Q message) {
+      if (arrives && message instanceof AlarmRequest alarm) {
+        late.add(alarm);
+      }
+    }
+
+    @Override
+    public void request(int messages) {}
+
+    @Override
+    public void cancel(@Nullable String message, @Nullable Throwable cause) {}
+
+    @Override
+    public void halfClose() {}
+  }
+
+  /** A cut cancels it from another thread, so its methods exclude each other. */
+  private final class Sent<Q, R> extends SimpleForwardingClientCall<Q, R> {
+    private final Faults.Kind fault;
+    private boolean cancelled;
+
+    Sent(ClientCall<Q, R> call, Faults.Kind fault) {
+      super(call);
+      this.fault = fault;
+    }
+
+    @Override
+    public synchronized void start(Listener<R> listener, Metadata headers) {
+      open.add(this);
+      boolean losesResponse =
+          fault == Faults.Kind.LOSE_RESPONSE || fault == Faults.Kind.CRASH_AFTER;
+      super.start(
+          new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onMessage(R message) {
+              if (message instanceof WatchResponse && faults.eventDelayNanos > 0) {
+                LockSupport.parkNanos(
+                    ThreadLocalRandom.current().nextLong(faults.eventDelayNanos + 1));
+              }
+              if (!losesResponse) {
+                super.onMessage(message);
+              }
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              open.remove(Sent.this);
+              if (fault == Faults.Kind.CRASH_AFTER) {
+                crash.run();
+              }
+              boolean lost = losesResponse || status.getCode() == Status.Code.CANCELLED;
+              super.onClose(lost ? Status.UNAVAILABLE.withDescription("lost") : status, trailers);
+            }
+          },
+          headers);
+    }
+
+    @Override
+    public synchronized void sendMessage(Q message) {
+      if (!cancelled) {
+        super.sendMessage(message);
+      }
+    }
+
+    @Override
+    public synchronized void halfClose() {
+      if (!cancelled) {
+        super.halfClose();
+      }
+    }
+
+    @Override
+    public synchronized void cancel(@Nullable String message, @Nullable Throwable cause) {
+      cancelled = true;
+      super.cancel(message, cause);
+    }
+  }
+}

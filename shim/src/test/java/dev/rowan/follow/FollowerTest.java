@@ -1,0 +1,447 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
+import dev.rowan.cli.Main;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.Suite;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
+import dev.rowan.proto.etcdserverpb.AuthGrpc;
+import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
+import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import dev.rowan.proto.rowanpb.Ownership.Phase;
+import dev.rowan.server.Server;
+import dev.rowan.server.config.UsageException;
+import dev.rowan.store.commit.SmallStore;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What an operator sees: whole servers in this process, and the command {@code rowan switch}. */
+@Suite.Ci
+class FollowerTest {
+  @TempDir Path folder;
+  private final List<Running> started = new ArrayList<>();
+  private final int sourcePort = Ports.free();
+
+  /** A server, its client, and the failure that ended it. */
+  private record Running(
+      Server server, ManagedChannel channel, CompletableFuture<Throwable> failure) {
+    String url() {
+      return server.clientUrls().getFirst().toString();
+    }
+
+    KVGrpc.KVBlockingStub kv() {
+      return KVGrpc.newBlockingStub(channel);
+    }
+
+    long put(String key, String value) {
+      return kv().put(SmallStore.request(key, value).build()).getHeader().getRevision();
+    }
+
+    List<String> get(String key) {
+      var request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+      return kv().range(request).getKvsList().stream()
+          .map(kv -> kv.getValue().toStringUtf8())
+          .toList();
+    }
+
+    void alarm(AlarmAction action, AlarmType type, long member) {
+      var request = AlarmRequest.newBuilder().setAction(action).setAlarm(type).setMemberID(member);
+      var _ = MaintenanceGrpc.newBlockingStub(channel).alarm(request.build());
+    }
+
+    FollowState state() {
+      return HistoryGrpc.newBlockingStub(channel)
+          .resources(HistoryResourcesRequest.getDefaultInstance())
+          .getFollow();
+    }
+
+    void stop() {
+      channel.shutdownNow();
+      server.close();
+    }
+  }
+
+  @AfterEach
+  void stopAll() {
+    started.reversed().forEach(Running::stop);
+  }
+
+  private Running start(String name, int port, String... flags) throws Exception {
+    List<String> all = new ArrayList<>(List.of(flags));
+    all.add("--data-dir=" + folder.resolve(name));
+    all.add("--listen-client-urls=http://127.0.0.1:" + port);
+    var config = ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
+    var failure = new CompletableFuture<Throwable>();
+    Server server = Server.start(config, new CompletableFuture<>(), failure::complete);
+    ManagedChannel channel =
+        Grpc.newChannelBuilderForAddress(
+                "127.0.0.1",
+                server.clientUrls().getFirst().getPort(),
+                InsecureChannelCredentials.create())
+            .build();
+    started.add(new Running(server, channel, failure));
+    return started.getLast();
+  }
+
+  private Running source() throws Exception {
+    return start("source", sourcePort, "--bcrypt-cost=4");
+  }
+
+  private Running follower(String... flags) throws Exception {
+    return start(
+        "follower",
+        0,
+        Stream.concat(Stream.of("--follow=http://127.0.0.1:" + sourcePort), Stream.of(flags))
+            .toArray(String[]::new));
+  }
+
+  private static String run(int status, Running server, String... arguments) {
+    List<String> all = new ArrayList<>(List.of("switch", "--endpoints=" + server.url()));
+    all.addAll(List.of(arguments));
+    var output = new ByteArrayOutputStream();
+    var printed = new PrintStream(output, true, StandardCharsets.UTF_8);
+    int ended = Main.run(all, Map.of(), printed, printed);
+    String text = output.toString(StandardCharsets.UTF_8);
+    assertThat(ended).as(text).isEqualTo(status);
+    return text;
+  }
+
+  /** The number by which a version decides whether it may open the file. */
+  private int format() throws SQLException {
+    try (var connection =
+            DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("follower/rowan.db"));
+        var statement = connection.createStatement();
+        var version = statement.executeQuery("PRAGMA user_version")) {
+      return version.next() ? version.getInt(1) : 0;
+    }
+  }
+
+  @Test
+  void aFollowerHasItsOwnIdsAndAnotherFormatUntilTheSwitch() throws Exception {
+    Running source = source();
+    source.put("a", "1");
+    Running follower = follower("--history-retention=1h");
+
+    ResponseHeader relayed = follower.kv().put(SmallStore.request("b", "2").build()).getHeader();
+    var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    assertThat(relayed).isEqualTo(follower.kv().range(read).getHeader());
+    assertThat(source.get("b")).containsExactly("2");
+    assertThat(follower.state().getPhase()).isEqualTo(Phase.FOLLOWING);
+    assertThat(format()).isEqualTo(102);
+
+    assertThat(run(0, follower, "--observe=0s"))
+        .contains(
+            "0 revisions and 0.0 s behind", "HashKV at revision 3 is equal", "since revision 3");
+
+    assertThat(follower.put("c", "3")).isEqualTo(4);
+    assertThatThrownBy(() -> source.put("c", "4")).hasMessageContaining("corrupt cluster");
+    await().until(() -> format() == 2);
+    assertThat(run(0, follower)).isEqualTo("Rowan owns the store, since revision 3\n");
+    follower.stop();
+    assertThat(start("follower", 0).get("c")).containsExactly("3");
+  }
+
+  @Test
+  void onlyAServerWithTheFlagOpensAFollower() throws Exception {
+    source().put("a", "1");
+    follower().stop();
+
+    assertThat(format()).isEqualTo(101);
+    assertThatThrownBy(() -> start("follower", 0))
+        .hasMessageContaining("Start Rowan with --follow");
+    String peer = "http://127.0.0.1:" + Ports.free();
+    assertThatThrownBy(() ->
+            start("follower", 0, "--initial-cluster=default=" + peer, "--listen-peer-urls=" + peer))
+        .hasMessageContaining("a quorum cannot");
+    assertThat(follower().get("a")).containsExactly("1");
+  }
+
+  @Test
+  void aStoreWithDataOfItsOwnNeverFollows() throws Exception {
+    source();
+    Running own = start("follower", 0);
+    own.put("mine", "1");
+    assertThat(run(1, own)).contains("runs without --follow");
+    own.stop();
+
+    assertThatThrownBy(this::follower).hasMessageContaining("--follow needs an empty store");
+    assertThat(format()).isEqualTo(1);
+  }
+
+  @Test
+  void aSourceWithAnAlarmOrTooMuchDataIsRefused() throws Exception {
+    Running source = source();
+    source.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 7);
+
+    assertThatThrownBy(this::follower).hasMessageContainingAll("NOSPACE", "etcdctl alarm disarm");
+    assertThatThrownBy(() -> follower("--quota-backend-bytes=1000"))
+        .hasMessageContaining("Raise Rowan's --quota-backend-bytes");
+
+    source.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, 7);
+    assertThat(follower().put("a", "1")).isEqualTo(2);
+  }
+
+  private static void enableAuthentication(Running server) {
+    var auth = AuthGrpc.newBlockingStub(server.channel);
+    var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  @Test
+  void aSourceWithAuthenticationIsRefused() throws Exception {
+    enableAuthentication(source());
+
+    assertThatThrownBy(this::follower)
+        .hasMessageContainingAll("authentication on", "etcdctl auth disable");
+  }
+
+  @Test
+  void usersMustStayAsTheyWereCopied() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    var role = AuthRoleAddRequest.newBuilder().setName("new").build();
+
+    assertThatThrownBy(() -> AuthGrpc.newBlockingStub(follower.channel).roleAdd(role))
+        .hasMessageContaining(EtcdError.NOT_OWNER.text());
+    var _ = AuthGrpc.newBlockingStub(source.channel).roleAdd(role);
+    assertThat(run(1, follower, "--observe=0s")).contains("users or roles");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSwitchWaitsForTheLastDirectClient(boolean direct) throws Exception {
+    Running source = source();
+    Running follower = follower();
+    var stop = new AtomicBoolean();
+    var writes =
+        CompletableFuture.runAsync(() -> {
+          while (!stop.get()) {
+            follower.put("/moved", "1");
+            (direct ? source : follower).put("/forgotten", "1");
+          }
+        });
+
+    String printed = run(direct ? 1 : 0, follower, "--observe=2s");
+    stop.set(true);
+    writes.join();
+
+    assertThat(printed).contains(direct ? "of the key /forgotten" : "puts came through Rowan");
+    assertThat(follower.state().getPhase()).isEqualTo(direct ? Phase.FOLLOWING : Phase.OWN);
+  }
+
+  @Test
+  void ofTwoFollowersOnlyOneTakesOver() throws Exception {
+    Running source = source();
+    Running first = follower();
+    Running second = start("second", 0, "--follow=" + source.url());
+
+    run(0, first, "--observe=0s");
+
+    assertThat(run(1, second, "--observe=0s")).contains("If another Rowan has taken over");
+    assertThatThrownBy(() -> second.put("a", "1")).hasMessageContaining("corrupt cluster");
+    assertThatThrownBy(() -> second.get("a")).hasMessageContaining("corrupt cluster");
+  }
+
+  @Test
+  void aFollowerIsNoSource() throws Exception {
+    source();
+    String url = follower().url();
+
+    assertThatThrownBy(() -> start("second", 0, "--follow=" + url))
+        .hasMessageContaining("doesn't own its store");
+  }
+
+  @Test
+  void aSourceThatRejectsTheFollowerIsNotGone() throws Exception {
+    Running source = source();
+    Running follower = follower();
+
+    enableAuthentication(source);
+
+    assertThat(run(1, follower, "--force"))
+        .contains("still answers (etcdserver: user name is empty)");
+  }
+
+  @Test
+  void forceNeedsASourceThatIsGoneAndSaysWhatMayBeMissing() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    follower.put("a", "1");
+    assertThat(run(1, follower, "--force")).contains("still answers");
+    follower.stop();
+    source.put("b", "lost");
+    source.stop();
+
+    Running again = follower();
+    await().until(() -> again.state().getLagMs() > 0);
+    assertThat(run(1, again, "--check")).contains("no member of the source serves");
+    assertThat(run(0, again, "--force")).contains("May be missing", "directly after revision 2");
+
+    assertThat(again.get("a")).containsExactly("1");
+    assertThat(again.put("b", "new")).isEqualTo(3);
+    source();
+    await().until(() -> again.state().getSourceChanged());
+  }
+
+  @Test
+  void aCompactionPastTheCopyEndsTheServer() throws Exception {
+    Running source = source();
+    follower().stop();
+    source.put("a", "1");
+    var _ =
+        source
+            .kv()
+            .compact(CompactionRequest.newBuilder().setRevision(source.put("a", "2")).build());
+
+    assertThat(follower().failure.join())
+        .isInstanceOf(SourceLost.class)
+        .hasMessageContaining("compacted at revision 3, and the copy has only reached revision 1");
+  }
+
+  /** The source is put back to an old copy of its file, and then gets this many other writes. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, went backwards",
+    "1, continue the copy|different keys",
+    "3, continue the copy|different keys"
+  })
+  void aRestoredSourceEndsTheServer(int writes, String reason) throws Exception {
+    source().stop();
+    Path file = folder.resolve("source/rowan.db");
+    Path old = Files.copy(file, folder.resolve("old.db"));
+    Running source = source();
+    Running follower = follower();
+    follower.put("a", "acknowledged");
+    follower.stop();
+    source.stop();
+    Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+    Running restored = source();
+    IntStream.range(0, writes).forEach(_ -> restored.put("a", "other"));
+
+    assertThat(follower().failure.join()).hasMessageFindingMatch(reason);
+  }
+
+  @Test
+  void anotherClusterAtTheSameUrlEndsTheServer() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    source.stop();
+
+    Running other = start("other", sourcePort);
+
+    assertThat(follower.failure.join()).hasMessageContaining("this store is a copy of cluster");
+    assertThat(other.put("a", "1")).isEqualTo(2);
+  }
+
+  @Test
+  void aFrozenStoreFollowsOnlyAnEqualOneAndForceEndsTheFreeze() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    assertThat(run(1, follower, "--freeze")).contains("Point the clients at the source");
+    run(0, follower, "--observe=0s");
+    follower.put("a", "after the switch");
+    Running other = start("other", 0);
+    other.put("a", "something else");
+    assertThat(run(1, follower, "--follow=" + other.url())).contains("not frozen");
+
+    run(0, follower, "--freeze");
+    var waiting = CompletableFuture.supplyAsync(() -> follower.put("b", "1"));
+
+    assertThat(format()).isEqualTo(101);
+    assertThat(follower.get("a")).containsExactly("after the switch");
+    assertThat(run(1, follower, "--follow=" + source.url())).contains("has the alarm CORRUPT");
+    assertThat(run(1, follower, "--follow=" + other.url())).contains("different keys");
+    assertThat(run(1, follower, "--follow=" + follower.url())).contains("doesn't own its store");
+    assertThat(waiting).isNotDone();
+    run(0, follower, "--force");
+    assertThat(waiting.join()).isEqualTo(3);
+  }
+
+  @Test
+  void aLeaseThatIsRenewedAtTheSourceGetsItsWholeTimeAtTheSwitch() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build();
+    var _ = LeaseGrpc.newBlockingStub(follower.channel).leaseGrant(grant);
+    var left = LeaseTimeToLiveRequest.newBuilder().setID(7).build();
+    await()
+        .until(
+            () -> LeaseGrpc.newBlockingStub(source.channel).leaseTimeToLive(left).getTTL() <= 3596);
+    long before = System.nanoTime();
+
+    run(0, follower, "--observe=0s");
+
+    long ttlSeconds = LeaseGrpc.newBlockingStub(follower.channel).leaseTimeToLive(left).getTTL();
+    assertThat(ttlSeconds + Duration.ofNanos(System.nanoTime() - before).toSeconds())
+        .isGreaterThanOrEqualTo(3599);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--follow=etcd:2379 | --follow",
+        "--follow=http://etcd | --follow",
+        "--follow=http://etcd:2379 --follow-cacert=ca | needs https://",
+        "--follow=https://etcd:2379 --follow-cert=c | must be used together",
+        "--follow=http://etcd:2379 --initial-cluster=default=http://localhost:2380 | Follow with one server",
+        "switch --check --force | only one of",
+        "switch --freeze --observe=1s | only for a switch",
+        "switch --observe=1h | at most 10m",
+        "switch --observe=30 | a duration",
+        "switch --follow=etcd | a list of URLs"
+      })
+  void wrongFlagsAreNamed(String arguments, String message) {
+    assertThatThrownBy(() -> CommandLine.parse(List.of(arguments.split(" ", -1)), Map.of(), false))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(message);
+  }
+}

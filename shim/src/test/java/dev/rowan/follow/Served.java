@@ -1,0 +1,95 @@
+package dev.rowan.follow;
+
+import dev.rowan.api.access.Passwords;
+import dev.rowan.api.rpc.AuthService;
+import dev.rowan.api.rpc.KvService;
+import dev.rowan.api.rpc.LeaseService;
+import dev.rowan.api.rpc.MaintenanceService;
+import dev.rowan.api.rpc.WatchService;
+import dev.rowan.backup.snapshot.Snapshots;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.InstanceCluster;
+import dev.rowan.store.RequestChecks;
+import dev.rowan.store.Store;
+import dev.rowan.store.StoreConfig;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.request.Credentials;
+import io.grpc.BindableService;
+import io.grpc.ClientInterceptor;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** A store whose services are reached within the process. */
+final class Served implements AutoCloseable {
+  /** Small requests make the source send fragments. A lease may be as short as a second. */
+  private static final int REQUEST_BYTES_MAX = 1024;
+
+  private static final StoreConfig CONFIG =
+      new StoreConfig(
+          Duration.ofSeconds(30),
+          Duration.ZERO,
+          Duration.ofMinutes(10),
+          Duration.ofMinutes(5),
+          null,
+          new RequestChecks(128, REQUEST_BYTES_MAX, 1),
+          0,
+          StoreConfig.DEFAULTS.compaction(),
+          null);
+
+  final Store store;
+  final ManagedChannel client;
+  private final String name = InProcessServerBuilder.generateName();
+  private final Server server;
+
+  static Store load(RevisionLog log, Host host) throws LogException {
+    return Store.load(log, CONFIG, host, new InstanceCluster("default", "", List::of));
+  }
+
+  /** Starts a store that owns the file of an endpoint. */
+  static Served owner(Endpoint endpoint, Host host) throws LogException, IOException {
+    Store store = load(endpoint.open(true), host);
+    store.start();
+    return new Served(store, endpoint.spoolFolder(), TakeoverService.absent());
+  }
+
+  /** Serves a store that is started. */
+  Served(Store store, Path folder, BindableService takeover) throws IOException {
+    this.store = store;
+    server =
+        InProcessServerBuilder.forName(name)
+            .addService(new KvService(store))
+            .addService(
+                WatchService.of(call -> store.watch(Credentials.NONE, REQUEST_BYTES_MAX, call)))
+            .addService(new LeaseService(store))
+            .addService(new AuthService(store, null, new Passwords(4)))
+            .addService(new MaintenanceService(store, new Snapshots(store, folder)))
+            .addService(takeover)
+            .build()
+            .start();
+    client = connect();
+  }
+
+  ManagedChannel connect(ClientInterceptor... interceptors) {
+    return InProcessChannelBuilder.forName(name).intercept(interceptors).build();
+  }
+
+  /** Ends all calls, and answers no more. */
+  void disappear() {
+    server.shutdownNow();
+  }
+
+  @Override
+  public void close() {
+    disappear();
+    client.shutdownNow();
+    store.close();
+  }
+}

@@ -1,0 +1,133 @@
+package dev.rowan.follow;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.store.commit.SmallStore;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.locks.LockSupport;
+
+/** Writes, reads and uses leases at random servers, one call at a time, and notes the answers. */
+final class SimulatedClient implements Runnable {
+  /** The time to live of leases that expire during a history, and of the others. */
+  static final long SHORT_TTL_SECONDS = 1;
+
+  private static final long LONG_TTL_SECONDS = 3600;
+  private static final int KEYS = 12;
+
+  private final SimulatedTakeover history;
+  private final TakeoverPromises promises;
+  private final SplittableRandom random;
+  private final List<Long> leases = new ArrayList<>();
+  private long nextId;
+
+  SimulatedClient(SimulatedTakeover history, SplittableRandom random, int number) {
+    this.history = history;
+    this.promises = history.promises;
+    this.random = random;
+    nextId = number * 1_000_000L;
+  }
+
+  @Override
+  public void run() {
+    while (!history.ended) {
+      boolean direct = random.nextInt(4) == 0;
+      Served server = direct ? history.source() : history.anyInstance(random).served;
+      try {
+        call(server.client, direct);
+      } catch (StatusRuntimeException e) {
+        if (history.calm && !direct && !Member.is(e, EtcdError.LEASE_NOT_FOUND)) {
+          promises.broken("a request failed without a fault: " + e.getStatus());
+        }
+      }
+      LockSupport.parkNanos(random.nextLong(Duration.ofMillis(8).toNanos()));
+    }
+  }
+
+  private void call(Channel server, boolean direct) {
+    var kv = KVGrpc.newBlockingStub(server);
+    ByteString value = ByteString.copyFromUtf8(++nextId + "-".repeat(random.nextInt(250)));
+    switch (random.nextInt(12)) {
+      case 0, 1 -> read(kv, direct);
+      case 2 -> {
+        var _ =
+            kv.deleteRange(
+                DeleteRangeRequest.newBuilder().setKey(key()).setRangeEnd(key()).build());
+      }
+      case 3 -> {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (String key : List.of("x", "y", "z")) {
+          txn.addSuccess(SmallStore.op(SmallStore.request(key, value.toStringUtf8())));
+        }
+        acknowledged(kv.txn(txn.build()).getHeader(), value, direct);
+      }
+      case 4 -> grant(server, direct);
+      case 5 -> revoke(server, direct);
+      default -> {
+        long lease =
+            leases.isEmpty() || random.nextBoolean()
+                ? 0
+                : leases.get(random.nextInt(leases.size()));
+        PutRequest put =
+            PutRequest.newBuilder().setKey(key()).setValue(value).setLease(lease).build();
+        acknowledged(kv.put(put).getHeader(), value, direct);
+      }
+    }
+  }
+
+  private ByteString key() {
+    return ByteString.copyFromUtf8("k" + (char) ('a' + random.nextInt(KEYS)));
+  }
+
+  private void acknowledged(ResponseHeader header, ByteString value, boolean direct) {
+    promises.acknowledged(new TakeoverPromises.Ack(header.getRevision(), value, direct));
+  }
+
+  /** A fenced source serves stale reads, so only the follower's count. */
+  private void read(KVGrpc.KVBlockingStub kv, boolean direct) {
+    long newest = promises.newest.get();
+    long newestOfFollower = promises.newestOfFollower.get();
+    long read = kv.range(RangeRequest.newBuilder().setKey(key()).build()).getHeader().getRevision();
+    long wanted = history.sourceLost ? newestOfFollower : newest;
+    if (!direct && read < wanted) {
+      promises.broken("a read saw revision %d after %d was acknowledged".formatted(read, wanted));
+    }
+  }
+
+  private void grant(Channel server, boolean direct) {
+    long id = nextId;
+    long ttlSeconds = random.nextInt(4) == 0 ? SHORT_TTL_SECONDS : LONG_TTL_SECONDS + id % 100;
+    var request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
+    var _ = LeaseGrpc.newBlockingStub(server).leaseGrant(request);
+    leases.add(id);
+    if (ttlSeconds != SHORT_TTL_SECONDS && !(direct && history.losesSource)) {
+      promises.leases.put(id, ttlSeconds);
+    }
+  }
+
+  private void revoke(Channel server, boolean direct) {
+    if (leases.size() < 3) {
+      return;
+    }
+    long id = leases.remove(random.nextInt(leases.size()));
+    promises.leases.remove(id);
+    var request = LeaseRevokeRequest.newBuilder().setID(id).build();
+    var _ = LeaseGrpc.newBlockingStub(server).leaseRevoke(request);
+    if (!history.losesSource) {
+      promises.leases.put(id, 0L);
+    }
+  }
+}

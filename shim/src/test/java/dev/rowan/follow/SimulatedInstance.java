@@ -1,0 +1,127 @@
+package dev.rowan.follow;
+
+import com.google.common.base.Throwables;
+import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.model.FollowRows;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One start of a follower over a database that outlives it. After a crash, neither its appends nor
+ * its calls nor its answers leave it.
+ */
+final class SimulatedInstance implements AutoCloseable {
+  final Faults faults = new Faults();
+  final FaultyLink link;
+  final Served served;
+  private final SimulatedTakeover history;
+  private final Follower follower;
+
+  /**
+   * Starts an instance.
+   *
+   * @param first the watch of the first copy; null at later starts
+   */
+  SimulatedInstance(SimulatedTakeover history, @Nullable SourceWatch first)
+      throws LogException, IOException {
+    this.history = history;
+    link = new FaultyLink(faults, this::crash, this::stall, history.lateAlarms);
+    Host host = Host.of(MemoryBudget.ofHeap(), this::failed);
+    RevisionLog log = history.shared ? ChangedLog.shared(this::call) : ChangedLog.of(this::call);
+    Store store = Served.load(log, host);
+    var source =
+        new Source(
+            List.of(SimulatedTakeover.url(0)),
+            url -> history.connect(url, link),
+            history.timing.answerMax());
+    follower = new Follower(store, source, first, history.folder, history.timing, host);
+    store.start();
+    follower.start();
+    served = new Served(store, history.folder, follower.service());
+  }
+
+  private void failed(Throwable failure) {
+    if (!faults.crashed) {
+      history.promises.broken(
+          "an instance has ended: " + Throwables.getStackTraceAsString(failure));
+    }
+  }
+
+  void crash() {
+    faults.crashed = true;
+    served.disappear();
+    link.breakCalls();
+  }
+
+  private void stall() {
+    LockSupport.parkNanos(history.timing.switchMax().multipliedBy(2).toNanos());
+  }
+
+  private @Nullable Object call(Method method, Object[] arguments) throws Throwable {
+    RevisionLog database = history.database;
+    switch (method.getName()) {
+      case "close", "interrupt" -> {
+        return null;
+      }
+      case "awaitAppend" -> {
+        return history.awaitAppend((Duration) arguments[0]);
+      }
+      case "append" -> {
+        append((Batch) arguments[0]);
+        return null;
+      }
+      default -> {
+        synchronized (database) {
+          if (method.getExceptionTypes().length > 0) {
+            checkAlive();
+          }
+          return method.invoke(database, arguments);
+        }
+      }
+    }
+  }
+
+  private void append(Batch batch) throws LogException {
+    boolean ofSwitch = batch.meta().stream().anyMatch(row -> row.id().equals(FollowRows.OWNERSHIP));
+    Faults.Kind fault = ofSwitch ? faults.step() : Faults.Kind.NONE;
+    switch (fault) {
+      case STALL -> stall();
+      case CRASH_BEFORE -> crash();
+      case LOSE_REQUEST -> throw new LogException.Unavailable("lost", new IOException());
+      default -> {}
+    }
+    synchronized (history.database) {
+      checkAlive();
+      history.append(batch);
+    }
+    if (fault == Faults.Kind.CRASH_AFTER) {
+      crash();
+    }
+    if (fault == Faults.Kind.CRASH_AFTER || fault == Faults.Kind.LOSE_RESPONSE) {
+      throw new LogException.UnknownOutcome("lost", new IOException());
+    }
+  }
+
+  private void checkAlive() throws LogException {
+    if (faults.crashed) {
+      throw new LogException.Unavailable("crashed", new IOException());
+    }
+  }
+
+  @Override
+  public void close() {
+    crash();
+    follower.close();
+    served.close();
+  }
+}

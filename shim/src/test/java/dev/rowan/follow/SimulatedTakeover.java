@@ -1,0 +1,467 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.SnapshotRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.Ownership.Phase;
+import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.proto.rowanpb.SwitchRequest.Action;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.Command;
+import io.grpc.ClientInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+
+/**
+ * One history: a source, one or two instances of a follower, and clients at all of them. The seed
+ * draws the requests and the faults, but not the timing of the threads.
+ */
+final class SimulatedTakeover implements AutoCloseable {
+  private static final Duration AWAIT_MAX = Duration.ofMinutes(1);
+  private static final int CLIENTS = 3;
+  private static final int ROUNDS = 8;
+
+  /** More steps than a switch with a few leases has. */
+  private static final int STEPS_MAX = 22;
+
+  final TakeoverPromises promises = new TakeoverPromises();
+  final Queue<AlarmRequest> lateAlarms = new ConcurrentLinkedQueue<>();
+  final Path folder;
+  final RevisionLog database;
+  final boolean shared;
+  final Timing timing;
+
+  /** Whether the history has no faults. No request to the follower may fail then. */
+  final boolean calm;
+
+  /** Whether the source will be lost for good, and whether it is. */
+  final boolean losesSource;
+
+  volatile boolean sourceLost;
+  volatile boolean ended;
+
+  private final SplittableRandom random;
+  private final Set<String> seen;
+  private final List<Served> sources = new CopyOnWriteArrayList<>();
+  private final List<SimulatedInstance> instances = new CopyOnWriteArrayList<>();
+  private final List<Thread> clients = new ArrayList<>();
+
+  /** The newest revision that each instance's watcher has got. */
+  private final AtomicLongArray watched;
+
+  /** The ownership in the database. */
+  private volatile Ownership ownership = Ownership.newBuilder().setPhase(Phase.FOLLOWING).build();
+
+  private long forcedAt = Long.MAX_VALUE;
+
+  /**
+   * Copies a source that has some keys.
+   *
+   * @param seen receives what has happened, for a check of the coverage
+   */
+  SimulatedTakeover(long seed, Path folder, Set<String> seen) throws Exception {
+    this.random = new SplittableRandom(seed);
+    this.folder = Files.createDirectories(folder);
+    this.seen = seen;
+    shared = random.nextBoolean();
+    calm = random.nextInt(5) == 0;
+    losesSource = !calm && random.nextInt(6) == 0;
+    timing =
+        new Timing(
+            Duration.ofMillis(50),
+            Duration.ofMillis(10),
+            Duration.ofSeconds(20),
+            calm ? AWAIT_MAX : Duration.ofMillis(250),
+            Duration.ofMillis(random.nextBoolean() ? 100 : 60_000),
+            Duration.ofSeconds(30));
+    sources.add(Served.owner(endpoint("source-0"), SmallStore.host()));
+    for (int i = random.nextInt(4); i > 0; i--) {
+      var _ =
+          KVGrpc.newBlockingStub(source().client).put(SmallStore.request("old" + i, "").build());
+    }
+    try (var first = new FirstCopy(List.of(url(0)), this::connect, -1, new CompletableFuture<>())) {
+      assertThat(first.attempt(endpoint("follower"))).isTrue();
+      database = endpoint("follower").open(true);
+      watched = new AtomicLongArray(shared ? 2 : 1);
+      for (int i = 0; i < watched.length(); i++) {
+        watched.set(i, 1);
+        instances.add(new SimulatedInstance(this, first.takeWatch()));
+        watch(i);
+      }
+    }
+  }
+
+  private Endpoint endpoint(String name) {
+    return Endpoint.parse("", folder.resolve(name));
+  }
+
+  static URI url(int source) {
+    return URI.create("http://source:" + (source + 1));
+  }
+
+  LiveEtcd connect(URI url, ClientInterceptor... link) {
+    return LiveEtcd.over(
+        new LiveSource(url, null, null, null, null, ByteString.EMPTY),
+        sources.get(url.getPort() - 1).connect(link));
+  }
+
+  /** The source that direct clients use. They move to a new one only once it is followed. */
+  Served source() {
+    return sources.get(
+        ownership.getUrlsCount() == 0 ? 0 : URI.create(ownership.getUrls(0)).getPort() - 1);
+  }
+
+  SimulatedInstance anyInstance(SplittableRandom choice) {
+    return instances.get(choice.nextInt(instances.size()));
+  }
+
+  /**
+   * Appends an instance's batch. A takeover must find the source fenced, and have all its writes.
+   */
+  void append(Batch batch) throws LogException {
+    boolean known = database.head().token() == batch.token();
+    database.append(batch);
+    database.notifyAll();
+    for (MetaRow row : known ? List.<MetaRow>of() : batch.meta()) {
+      if (row.id().equals(FollowRows.OWNERSHIP)) {
+        Ownership next = FollowRows.ownership(Objects.requireNonNull(row.blob()));
+        seen.add(ownership.getPhase() + " to " + next.getPhase());
+        ownership = next;
+        checkOneWriter();
+      }
+    }
+  }
+
+  private void checkOneWriter() {
+    Ownership now = ownership;
+    Store source = source().store;
+    if (FollowRows.owns(now) && !sourceLost && now.equals(ownership)) {
+      boolean fenced = source.alarms().stream().anyMatch(a -> a.getMemberID() == now.getFence());
+      if (!fenced || source.view().revision() != now.getTakenRevision()) {
+        promises.broken(
+            "two stores are writable: the source is at %d with %s, the follower has %s"
+                .formatted(source.view().revision(), source.alarms(), now));
+      }
+    }
+  }
+
+  /** Instances learn of appends late at times, as over a real database. */
+  long awaitAppend(Duration atMost) throws InterruptedException, LogException {
+    synchronized (database) {
+      TimeUnit.NANOSECONDS.timedWait(database, atMost.toNanos());
+    }
+    LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(Duration.ofMillis(20).toNanos()));
+    synchronized (database) {
+      return database.head().position();
+    }
+  }
+
+  private void watch(int number) {
+    SimulatedInstance instance = instances.get(number);
+    var create =
+        WatchCreateRequest.newBuilder()
+            .setKey(Member.ALL)
+            .setRangeEnd(Member.ALL)
+            .setStartRevision(watched.get(number) + 1);
+    WatchGrpc.newStub(instance.served.client)
+        .watch(
+            Replies.of(
+                response -> {
+                  synchronized (watched) {
+                    if (response.getCanceled()) {
+                      promises.broken("a watcher was cancelled: " + response);
+                    } else if (instances.get(number) == instance) {
+                      watched.set(
+                          number, promises.watched(watched.get(number), response.getEventsList()));
+                    }
+                  }
+                },
+                failure -> {
+                  if (!instance.faults.crashed) {
+                    promises.broken("a watch broke: " + failure);
+                  }
+                }))
+        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+  }
+
+  void run() throws Exception {
+    for (int i = 1; i <= CLIENTS; i++) {
+      clients.add(Thread.ofPlatform().start(new SimulatedClient(this, random.split(), i)));
+    }
+    for (int round = 0; round < ROUNDS; round++) {
+      awaitWrites();
+      switch (random.nextInt(calm ? 4 : 8)) {
+        case 0 -> compact();
+        case 1, 2, 3, 4 -> moveOwnership();
+        case 5 -> cut();
+        case 6 -> anyInstance(random).crash();
+        default -> deliverLateAlarms();
+      }
+      recover();
+    }
+    deliverLateAlarms();
+    if (losesSource && FollowRows.follows(ownership)) {
+      loseSource();
+    }
+    awaitWrites();
+    finish();
+  }
+
+  /** Every instance must acknowledge a write, whatever has happened before. */
+  private void awaitWrites() {
+    int before = promises.acknowledgements();
+    await("writes of the clients", () -> promises.acknowledgements() > before + 3);
+    for (SimulatedInstance instance : instances) {
+      await(
+          "a write at each instance",
+          () ->
+              KVGrpc.newBlockingStub(instance.served.client)
+                  .put(SmallStore.request("probe", "").build())
+                  .hasHeader());
+    }
+  }
+
+  private void await(String what, Callable<Boolean> condition) {
+    Awaitility.await(what)
+        .atMost(AWAIT_MAX)
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(5))
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .until(() -> {
+          promises.check();
+          return condition.call();
+        });
+  }
+
+  /** Compacts what every watcher has, so that none has a reason to end. */
+  private void compact() {
+    long revision =
+        IntStream.range(0, watched.length()).mapToLong(watched::get).min().orElseThrow();
+    boolean direct = random.nextBoolean() && FollowRows.follows(ownership);
+    try {
+      var _ =
+          KVGrpc.newBlockingStub(direct ? source().client : anyInstance(random).served.client)
+              .compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    } catch (StatusRuntimeException e) {
+      return;
+    }
+    var old = RangeRequest.newBuilder().setKey(Member.ALL).setRevision(revision - 1).build();
+    if (revision > 1) {
+      assertThatThrownBy(() -> KVGrpc.newBlockingStub(anyInstance(random).served.client).range(old))
+          .hasMessageContaining(EtcdError.COMPACTED.text());
+      seen.add(direct ? "direct compaction" : "compaction");
+    }
+  }
+
+  private void cut() {
+    SimulatedInstance instance = anyInstance(random);
+    instance.faults.cut = true;
+    instance.link.breakCalls();
+    LockSupport.parkNanos(random.nextLong(Duration.ofMillis(60).toNanos()));
+    instance.faults.cut = false;
+    instance.faults.eventDelayNanos = random.nextLong(Duration.ofMillis(6).toNanos());
+  }
+
+  private void deliverLateAlarms() {
+    for (AlarmRequest alarm = lateAlarms.poll(); alarm != null; alarm = lateAlarms.poll()) {
+      var _ = MaintenanceGrpc.newBlockingStub(source().client).alarm(alarm);
+      seen.add("late alarm");
+    }
+  }
+
+  private void moveOwnership() throws Exception {
+    if (!FollowRows.follows(ownership)) {
+      goBack();
+      return;
+    }
+    SimulatedInstance instance = anyInstance(random);
+    Faults.Kind kind = Faults.Kind.values()[calm ? 0 : random.nextInt(Faults.Kind.values().length)];
+    instance.faults.plan(kind, 1 + random.nextInt(STEPS_MAX));
+    var rival =
+        CompletableFuture.supplyAsync(
+            shared && !calm && random.nextInt(4) == 0
+                ? () -> ask(instances.get(1 - instances.indexOf(instance)), request(Action.SWITCH))
+                : () -> false,
+            task -> Thread.ofPlatform().start(task));
+    boolean switched = ask(instance, request(Action.SWITCH)) | rival.join();
+    if (instance.faults.happened()) {
+      seen.add(kind.toString());
+    }
+    instance.faults.plan(Faults.Kind.NONE, 0);
+    assertThat(switched || !calm).as("a switch without faults").isTrue();
+    assertThat(!switched || FollowRows.owns(ownership)).as("a reported switch").isTrue();
+  }
+
+  private static SwitchRequest.Builder request(Action action) {
+    return SwitchRequest.newBuilder().setAction(action);
+  }
+
+  /** Returns whether the request succeeded. */
+  private boolean ask(SimulatedInstance instance, SwitchRequest.Builder request) {
+    try {
+      TakeoverGrpc.newBlockingStub(instance.served.client)
+          .switch_(request.build())
+          .forEachRemaining(_ -> {});
+      return true;
+    } catch (StatusRuntimeException e) {
+      if (calm || e.getStatus().getCode() == Status.Code.INTERNAL) {
+        promises.broken(request.getAction() + " failed: " + e.getStatus());
+      }
+      return false;
+    }
+  }
+
+  /** Freezes, restores the snapshot into a new source, and follows that. */
+  private void goBack() throws Exception {
+    checkOneWriter();
+    lateAlarms.clear();
+    assertThat(ask(anyInstance(random), request(Action.FREEZE))).isTrue();
+    if (!calm && random.nextBoolean()) {
+      anyInstance(random).crash();
+      recover();
+    }
+    SimulatedInstance instance = anyInstance(random);
+    instance.served.store.submit(new Command.ListLeases()).join(); // reads the other's batches
+    Path snapshot = folder.resolve("snapshot");
+    try (OutputStream file = Files.newOutputStream(snapshot)) {
+      var parts =
+          MaintenanceGrpc.newBlockingStub(instance.served.client)
+              .snapshot(SnapshotRequest.getDefaultInstance());
+      while (parts.hasNext()) {
+        parts.next().getBlob().writeTo(file);
+      }
+    }
+    Endpoint restored = endpoint("source-" + sources.size());
+    var _ = Restore.restore(new RestoreSource(snapshot, false, 0), restored, Progress.IGNORED);
+    sources.add(Served.owner(restored, SmallStore.host()));
+    var follow = request(Action.FOLLOW).addUrls(url(sources.size() - 1).toString());
+    assertThat(ask(anyInstance(random), follow)).isTrue();
+  }
+
+  /** Direct clients go on writing for a moment after the follower has lost the source. */
+  private void loseSource() {
+    sourceLost = true;
+    for (SimulatedInstance instance : instances) {
+      instance.faults.cut = true;
+      instance.link.breakCalls();
+    }
+    LockSupport.parkNanos(random.nextLong(Duration.ofMillis(30).toNanos()));
+    source().disappear();
+    await("a forced switch", () -> ask(anyInstance(random), request(Action.FORCE)));
+    forcedAt = ownership.getTakenRevision();
+    seen.add("force");
+  }
+
+  /** Starts the crashed instances again. */
+  private void recover() throws Exception {
+    for (int i = 0; i < instances.size(); i++) {
+      if (instances.get(i).faults.crashed) {
+        instances.get(i).close();
+        SimulatedInstance started = new SimulatedInstance(this, null);
+        synchronized (watched) {
+          instances.set(i, started);
+        }
+        watch(i);
+      }
+    }
+  }
+
+  /** Waits for the short leases to expire, wherever they are now, and checks the last owner. */
+  private void finish() throws InterruptedException {
+    stopClients();
+    Store owner =
+        FollowRows.follows(ownership) ? source().store : instances.getFirst().served.store;
+    Supplier<Map<Long, Long>> leases = () -> owner.submit(new Command.ListLeases()).join();
+    await(
+        "the end of short leases",
+        () -> !leases.get().containsValue(SimulatedClient.SHORT_TTL_SECONDS));
+    var all = RangeRequest.newBuilder().setKey(Member.ALL).setRangeEnd(Member.ALL).build();
+    for (int i = 0; i < instances.size(); i++) {
+      int number = i;
+      Served instance = instances.get(i).served;
+      await(
+          "the last events",
+          () -> {
+            RangeResponse keys = KVGrpc.newBlockingStub(instance.client).range(all);
+            Map<Long, Long> kept = leases.get();
+            synchronized (watched) {
+              boolean settled =
+                  IntStream.range(0, watched.length())
+                      .allMatch(each -> watched.get(each) == keys.getHeader().getRevision());
+              if (settled && watched.get(number) == owner.view().revision()) {
+                promises.checkKept(keys.getKvsList(), kept, forcedAt);
+                return true;
+              }
+              return false;
+            }
+          });
+    }
+    checkOneWriter();
+    promises.check();
+  }
+
+  private void stopClients() throws InterruptedException {
+    ended = true;
+    for (Thread client : clients) {
+      client.join();
+    }
+  }
+
+  @Override
+  public void close() {
+    ended = true;
+    instances.forEach(SimulatedInstance::close);
+    sources.forEach(Served::close);
+    database.close();
+  }
+}

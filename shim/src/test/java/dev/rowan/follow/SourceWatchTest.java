@@ -1,0 +1,104 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.request.Command;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SourceWatchTest {
+  @TempDir Path folder;
+  private Served source;
+  private Member member;
+
+  @BeforeEach
+  void start() throws Exception {
+    source = Served.owner(Endpoint.parse("", folder), SmallStore.host());
+    var url =
+        new LiveSource(URI.create("http://source:1"), null, null, null, null, ByteString.EMPTY);
+    member =
+        new Member(LiveEtcd.over(url, source.connect()), Member.ANY_CLUSTER, Duration.ofMinutes(1));
+  }
+
+  @AfterEach
+  void stop() {
+    member.close();
+    source.close();
+  }
+
+  /** Writes a revision of two events, which is too large for one fragment. */
+  private void write(int valueBytes) {
+    String value = "v".repeat(valueBytes);
+    var txn =
+        TxnRequest.newBuilder()
+            .addSuccess(SmallStore.op(SmallStore.request("a", value)))
+            .addSuccess(SmallStore.op(SmallStore.request("b", value)));
+    source.store.submit(new Command.Txn(txn.build())).join();
+  }
+
+  private void compact(long revision) {
+    var request = CompactionRequest.newBuilder().setRevision(revision).build();
+    source.store.submit(new Command.Compact(request)).join();
+  }
+
+  @Test
+  void eventsThatExceedTheMemoryComeWholeAndInOrder() throws Exception {
+    List<Long> taken = new ArrayList<>();
+    try (SourceWatch watch = SourceWatch.open(member, 2, folder, true)) {
+      for (int i = 0; i < 40; i++) {
+        write(300_000);
+      }
+      while (taken.size() < 80) {
+        watch.take(Duration.ofSeconds(1)).forEach(event -> taken.add(SourceWatch.revision(event)));
+        assertThat(taken.size()).isEven();
+      }
+    }
+
+    assertThat(taken).isEqualTo(LongStream.range(4, 84).map(i -> i / 2).boxed().toList());
+  }
+
+  @Test
+  void aWatchBehindACompactionNamesItsRevision() {
+    IntStream.range(0, 4).forEach(_ -> write(1));
+    compact(4);
+
+    try (SourceWatch watch = SourceWatch.open(member, 2, folder)) {
+      assertThatExceptionOfType(SourceWatch.Compacted.class)
+          .isThrownBy(() -> {
+            while (true) {
+              assertThat(watch.take(Duration.ofSeconds(1))).isEmpty();
+            }
+          })
+          .matches(e -> e.compactRevision == 4);
+    }
+  }
+
+  @Test
+  void aMemberFindsTheCompactRevision() {
+    IntStream.range(0, 20).forEach(_ -> write(1));
+    assertThat(member.position(-1)).isEqualTo(new Member.Position(21, -1));
+
+    for (long revision : List.of(2L, 3L, 13L, 21L)) {
+      compact(revision);
+
+      assertThat(member.position(-1)).isEqualTo(new Member.Position(21, revision));
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Seeded histories of writes, leases, compactions, cut connections, switches, ways back, and a
+ * fault or a crash at any step of a switch. {@link TakeoverPromises} lists what must hold.
+ *
+ * <p>{@code -Drowan.takeover.histories} sets their number.
+ */
+@Suite.Seeds
+class TakeoverSimulationTest {
+  private static final int HISTORIES = Integer.getInteger("rowan.takeover.histories", 24);
+
+  /** Histories at a time. Each one waits most of its time. */
+  private static final int PARALLEL = 6;
+
+  /** With so many histories, each kind of event must have happened. */
+  private static final int COVERING = 200;
+
+  @TempDir Path folder;
+
+  @Test
+  void noTwoStoresAreWritableAndNoAcknowledgedWriteIsLost() throws Exception {
+    long first = Seed.get();
+    Set<String> seen = ConcurrentHashMap.newKeySet();
+    ExecutorService threads = Executors.newFixedThreadPool(PARALLEL);
+    try {
+      List<Future<?>> histories = new ArrayList<>();
+      for (long seed = first; seed < first + HISTORIES; seed++) {
+        long own = seed;
+        histories.add(threads.submit(() -> run(own, seen)));
+      }
+      for (Future<?> history : histories) {
+        history.get();
+      }
+    } finally {
+      threads.shutdownNow();
+      threads.close();
+    }
+    System.out.println(HISTORIES + " histories: " + new TreeSet<>(seen));
+    if (HISTORIES >= COVERING) {
+      assertThat(seen)
+          .containsAll(Stream.of(Faults.Kind.values()).map(Faults.Kind::toString).toList())
+          .contains("SWITCHING to OWN", "SWITCHING to FOLLOWING", "FROZEN to FOLLOWING")
+          .contains("compaction", "direct compaction", "force");
+    }
+  }
+
+  private void run(long seed, Set<String> seen) {
+    try (var history = new SimulatedTakeover(seed, folder.resolve("" + seed), seen)) {
+      history.run();
+    } catch (Exception | AssertionError e) {
+      throw new AssertionError(Seed.option(seed) + " -Drowan.takeover.histories=1", e);
+    }
+  }
+}
