@@ -231,3 +231,29 @@ groups:
           summary: The backup of Rowan at {{ $labels.instance }} keeps expired data.
           description: Its oldest generation is {{ $value | humanizeDuration }} old. Deletes or drills may fail.
           runbook: docs/troubleshooting.md#the-backup-fails
+      - alert: RowanFollowerBehind
+        expr: rowan_follow_lag_seconds > 5
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Rowan at {{ $labels.instance }} is behind the store that it follows.
+          description: It has lagged for {{ $value | humanizeDuration }}. Writes and linearizable reads wait or fail.
+          runbook: docs/troubleshooting.md#following-fails
+      - alert: RowanFrozen
+        expr: rowan_follow_phase > 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Rowan at {{ $labels.instance }} takes no writes.
+          description: The store is frozen, or a switch doesn't end.
+          runbook: docs/troubleshooting.md#following-fails
+      - alert: RowanSourceChanged
+        expr: rowan_follow_source_changed == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The former source of Rowan at {{ $labels.instance }} takes writes.
+          description: Rowan doesn't get these writes. Stop the source, and move its clients.
+          runbook: docs/troubleshooting.md#following-fails

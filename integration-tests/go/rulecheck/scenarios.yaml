@@ -437,6 +437,34 @@ tests:
         alertname: RowanBackupFails
         exp_alerts:
           - exp_labels: { severity: "warning", job: "rowan", instance: "a", task: "segment" }
+  - name: a follower lags, is frozen, and finds its former source writable
+    interval: 1m
+    input_series:
+      - series: 'rowan_follow_lag_seconds{job="rowan",instance="a"}'
+        values: '0 8 0 0 60 120 180 0x20'
+      - series: 'rowan_follow_phase{job="rowan",instance="a"}'
+        values: '1x9 2 0x4 3x9'
+      - series: 'rowan_follow_source_changed{job="rowan",instance="a"}'
+        values: '0x12 1 1 0x9'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RowanFollowerBehind
+      - eval_time: 6m
+        alertname: RowanFollowerBehind
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "rowan", instance: "a" }
+      - eval_time: 12m
+        alertname: RowanFrozen
+      - eval_time: 20m
+        alertname: RowanFrozen
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "rowan", instance: "a" }
+      - eval_time: 11m
+        alertname: RowanSourceChanged
+      - eval_time: 14m
+        alertname: RowanSourceChanged
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "rowan", instance: "a" }
   - name: drills and deletes that fail for days
     interval: 4m
     input_series:

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Starts the initial members of an etcd or Rowan cluster, named m0, m1 and so on. */
-final class Members {
+public final class Members {
   private Members() {}
 
   /** Starts one member, and waits until it is ready. Each call has its own thread. */
@@ -44,7 +44,8 @@ final class Members {
         "--name=" + name, "--listen-peer-urls=" + url(peerPort), "--initial-cluster=" + cluster);
   }
 
-  static String url(int port) {
+  /** The URL of a port of this machine. */
+  public static String url(int port) {
     return "http://127.0.0.1:" + port;
   }
 }

@@ -91,10 +91,11 @@ final class EventCopier implements AutoCloseable {
       unstored = take(open, ownership);
     }
     busy = !unstored.isEmpty();
-    if (!unstored.isEmpty()) {
-      store(ownership);
-      unstored = List.of();
+    if (busy && !store(ownership)) {
+      busy = false;
+      return timing.retry();
     }
+    unstored = List.of();
     return Duration.ZERO;
   }
 
@@ -157,16 +158,17 @@ final class EventCopier implements AutoCloseable {
     }
   }
 
-  private void store(Ownership ownership) throws InterruptedException {
+  /** Returns false if the events name unknown leases, and no member is there to fetch them. */
+  private boolean store(Ownership ownership) throws InterruptedException {
     Map<Long, Long> granted = new HashMap<>();
     for (Set<Long> unknown = append(granted); !unknown.isEmpty(); unknown = append(granted)) {
       Member member = source.ready(ownership);
       if (member == null) {
-        busy = false;
-        throw Status.UNAVAILABLE.withDescription("no member answers").asRuntimeException();
+        return false;
       }
       granted.putAll(member.leases(unknown));
     }
+    return true;
   }
 
   /** Returns the leases that have to be fetched first. */

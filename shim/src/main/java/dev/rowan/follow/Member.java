@@ -55,7 +55,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The calls to one member of the source. They block, and throw {@link StatusRuntimeException},
@@ -119,7 +118,7 @@ final class Member implements AutoCloseable {
 
   /** Reads the source's newest revision. The member has applied every earlier write then. */
   long revision() {
-    return read(0).getRevision();
+    return read(0, false).getRevision();
   }
 
   /**
@@ -127,37 +126,41 @@ final class Member implements AutoCloseable {
    * known compact revision, and searches the new one if that fails.
    */
   Position position(long knownCompactRevision) {
-    long compactRevision = knownCompactRevision;
-    while (true) {
-      ResponseHeader header = readIfKept(Math.max(1, compactRevision));
-      if (header != null) {
-        return new Position(header.getRevision(), compactRevision);
-      }
-      long gone = Math.max(1, compactRevision);
-      compactRevision = revision();
-      while (compactRevision - gone > 1) {
-        long middle = gone + (compactRevision - gone) / 2;
-        if (readIfKept(middle) == null) {
-          gone = middle;
-        } else {
-          compactRevision = middle;
+    for (long compactRevision = knownCompactRevision; ; ) {
+      long oldest = Math.max(1, compactRevision);
+      try {
+        return new Position(read(oldest, false).getRevision(), compactRevision);
+      } catch (StatusRuntimeException e) {
+        if (is(e, EtcdError.FUTURE_REVISION)) {
+          throw wentBackwards(revision(), oldest);
         }
+        if (!is(e, EtcdError.COMPACTED)) {
+          throw e;
+        }
+        compactRevision = oldestAfter(oldest);
       }
     }
   }
 
-  private @Nullable ResponseHeader readIfKept(long revision) {
-    try {
-      return read(revision);
-    } catch (StatusRuntimeException e) {
-      if (is(e, EtcdError.FUTURE_REVISION)) {
-        throw wentBackwards(revision(), revision);
+  /**
+   * A binary search. Its reads are serializable: each other one would wait for the source's log.
+   */
+  private long oldestAfter(long compacted) {
+    long gone = compacted;
+    long kept = read(0, true).getRevision();
+    while (kept - gone > 1) {
+      long middle = gone + (kept - gone) / 2;
+      try {
+        var _ = read(middle, true);
+        kept = middle;
+      } catch (StatusRuntimeException e) {
+        if (!is(e, EtcdError.COMPACTED)) {
+          throw e;
+        }
+        gone = middle;
       }
-      if (is(e, EtcdError.COMPACTED)) {
-        return null;
-      }
-      throw e;
     }
+    return kept;
   }
 
   SourceLost wentBackwards(long revision, long known) {
@@ -166,8 +169,13 @@ final class Member implements AutoCloseable {
             .formatted(this, revision, known));
   }
 
-  private ResponseHeader read(long revision) {
-    var request = RangeRequest.newBuilder().setKey(ALL).setCountOnly(true).setRevision(revision);
+  private ResponseHeader read(long revision, boolean serializable) {
+    var request =
+        RangeRequest.newBuilder()
+            .setKey(ALL)
+            .setCountOnly(true)
+            .setRevision(revision)
+            .setSerializable(serializable);
     return checked(soon(KVGrpc::newBlockingStub).range(request.build()).getHeader());
   }
 

@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,24 +33,20 @@ class TakeoverSimulationTest {
   private static final int COVERING = 200;
 
   @TempDir Path folder;
+  private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
-  void noTwoStoresAreWritableAndNoAcknowledgedWriteIsLost() throws Exception {
+  void noTwoStoresAreWritableAndNoAcknowledgedWriteIsLost() {
     long first = Seed.get();
     Set<String> seen = ConcurrentHashMap.newKeySet();
-    ExecutorService threads = Executors.newFixedThreadPool(PARALLEL);
-    try {
-      List<Future<?>> histories = new ArrayList<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
       for (long seed = first; seed < first + HISTORIES; seed++) {
         long own = seed;
-        histories.add(threads.submit(() -> run(own, seen)));
+        threads.execute(() -> run(own, seen));
       }
-      for (Future<?> history : histories) {
-        history.get();
-      }
-    } finally {
-      threads.shutdownNow();
-      threads.close();
+    }
+    if (!failures.isEmpty()) {
+      throw failures.element();
     }
     System.out.println(HISTORIES + " histories: " + new TreeSet<>(seen));
     if (HISTORIES >= COVERING) {
@@ -63,10 +58,13 @@ class TakeoverSimulationTest {
   }
 
   private void run(long seed, Set<String> seen) {
+    if (!failures.isEmpty()) {
+      return;
+    }
     try (var history = new SimulatedTakeover(seed, folder.resolve("" + seed), seen)) {
       history.run();
-    } catch (Exception | AssertionError e) {
-      throw new AssertionError(Seed.option(seed) + " -Drowan.takeover.histories=1", e);
+    } catch (Exception | Error e) {
+      failures.add(new AssertionError(Seed.option(seed) + " -Drowan.takeover.histories=1", e));
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
+import dev.rowan.it.Members;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,24 +28,31 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
 
   /** Starts one of another version. */
   static KubeApiserver start(GoProgram version, Server store, String... flags) throws IOException {
-    Path folder = Files.createDirectory(store.folder().resolve("kubernetes"));
-    Program prepared = kubecheck(folder, "prepare");
-    if (prepared.status() != 0) {
-      throw new IOException(prepared.output());
-    }
+    Path folder = prepare(store.folder());
     int port = Ports.free();
-    List<String> command = new ArrayList<>(command(version, store, folder, port));
+    List<String> command =
+        new ArrayList<>(command(version, Members.url(store.port()), folder, port));
     command.addAll(List.of(flags));
     ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
     return new KubeApiserver(process, folder, port);
   }
 
+  /** Makes the folder of one, within another folder. */
+  static Path prepare(Path parent) throws IOException {
+    Path folder = Files.createDirectory(parent.resolve("kubernetes"));
+    Program prepared = kubecheck(folder, "prepare");
+    if (prepared.status() != 0) {
+      throw new IOException(prepared.output());
+    }
+    return folder;
+  }
+
   /** The flags are those that kubecheck's comment gives. */
-  private static List<String> command(GoProgram version, Server store, Path folder, int port) {
+  static List<String> command(GoProgram version, String store, Path folder, int port) {
     String key = folder.resolve("service-account.key").toString();
     return List.of(
         GoBinaries.path(version).toString(),
-        "--etcd-servers=http://127.0.0.1:" + store.port(),
+        "--etcd-servers=" + store,
         "--bind-address=127.0.0.1",
         "--secure-port=" + port,
         "--advertise-address=192.0.2.1",

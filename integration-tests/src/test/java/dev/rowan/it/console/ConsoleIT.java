@@ -7,6 +7,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
+import dev.rowan.it.Members;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -66,6 +67,20 @@ class ConsoleIT extends OpenConsole {
       awaitText(
           "#backup", "Oldest restorable time", "Last good drill", "The backup fails: segment");
       assertThat(browser.text("#backup")).doesNotContain("none yet");
+    }
+  }
+
+  @Test
+  void aFollowerShowsItsLagAlsoWhileItsSourceIsDown() {
+    Server source = Embedded.overSqlite();
+    String url = Members.url(source.port());
+    try (Server follower = Embedded.overSqlite("--enable-console", "--follow=" + url)) {
+      source.close();
+      await().until(() -> Scrape.of(follower.port()).value("rowan_follow_lag_seconds") > 5);
+
+      open(follower, "");
+
+      awaitText("#follow", url, "Behind by", "has not caught up");
     }
   }
 

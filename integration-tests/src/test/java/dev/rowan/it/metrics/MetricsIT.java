@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoProgram;
+import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
@@ -270,7 +272,23 @@ class MetricsIT {
   void ourOwnDashboardAndAlertsFindTheirSeries() throws IOException {
     assertThat(Queries.missing(actual))
         .isNotEmpty()
-        .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt());
+        .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt() || Queries.isOfFollower(query));
+  }
+
+  @Test
+  void aFollowerHasTheSeriesThatOnlyItNeeds() throws IOException {
+    try (Server source = Embedded.overSqlite();
+        Server follower = Embedded.overSqlite("--follow=" + Members.url(source.port()))) {
+      Scrape scrape = Scrape.of(follower.port());
+
+      assertThat(Queries.missing(scrape)).noneMatch(Queries::isOfFollower);
+      assertThat(Queries.named())
+          .filteredOn(Queries::isOfFollower)
+          .isNotEmpty()
+          .isSubsetOf(scrape.names());
+      assertThat(scrape.value("rowan_follow_phase")).isOne();
+      assertThat(scrape.value("rowan_follow_copy_ratio")).isOne();
+    }
   }
 
   /** The series that etcd's own dashboard and alert rules select. */

@@ -90,6 +90,11 @@ final class Queries {
     return missing;
   }
 
+  /** Whether a text begins with a metric that only a server with --follow has. */
+  static boolean isOfFollower(String text) {
+    return text.startsWith("rowan_follow_");
+  }
+
   /** Likewise, of an expression and of what is said around it. */
   static Set<String> missing(String expression, String around, Scrape scrape) {
     Set<String> missing = new TreeSet<>();

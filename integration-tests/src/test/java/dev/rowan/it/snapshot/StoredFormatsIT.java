@@ -9,6 +9,7 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
+import dev.rowan.it.Members;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.Program;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  *       and two users.
  *   <li>Commit 5028e516 made those of format 2 from them: it kept a history, put a key, and
  *       compacted at 12.
+ *   <li>The commit that docs/compatibility.md names wrote the file of format 101: a follower with
+ *       two keys, one of them with a lease.
  * </ul>
  */
 @Suite.Ci
@@ -90,6 +94,22 @@ final class StoredFormatsIT {
       load(format, "mysql.sql", connection);
     }
     assertOpens(format, endpoint);
+  }
+
+  @Test
+  void aFollowersFileOpensWholeWithoutItsSource() throws IOException {
+    Path folder = Server.newFolder("format-101");
+    unpack(101, "sqlite.zip", folder);
+
+    try (Server server =
+        Embedded.over(
+            "sqlite://" + folder.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
+      assertThat(Embedded.output("switch", "--force", endpoints(server)))
+          .contains("Rowan owns the store, since revision 3");
+      assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
+      assertThat(Tools.etcdctl(server, "lease", "timetolive", "4d", "--keys"))
+          .contains("granted with TTL(315360000s)", "attached keys([/registry/leased])");
+    }
   }
 
   private static void assertOpens(int format, String endpoint, String... flags) {

@@ -1,0 +1,154 @@
+package dev.rowan.it.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Etcd;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.LeaseSession;
+import dev.rowan.it.Members;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Server;
+import dev.rowan.it.StreamSession.Received;
+import dev.rowan.it.WatchSession;
+import dev.rowan.it.clients.Program;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.mvccpb.Event;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Short takeovers from a real etcd, while clients write and watch. */
+@Suite.Follow
+final class TakeoverIT {
+  static String follow(Server source) {
+    return "--follow=" + Members.url(source.port());
+  }
+
+  private static String switchAt(Server rowan) {
+    return Embedded.output("switch", "--observe=1s", "--endpoints=" + Members.url(rowan.port()));
+  }
+
+  private static <R> R message(Received<R> received) {
+    assertThat(received).isInstanceOf(Received.Response.class);
+    return ((Received.Response<R>) received).message();
+  }
+
+  /** Puts through a follower during a switch. Each put must succeed, and reach one watch. */
+  static void assertTakesOver(Server source, Server written, Server switched) {
+    try (Client client = written.client();
+        Client old = source.client();
+        WatchSession watch = client.watch()) {
+      long lease =
+          old.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+      long first = old.kv().put(Requests.put("direct", "1").build()).getHeader().getRevision() + 1;
+      assertThat(client.kv().range(Requests.get("direct").build()).getCount()).isOne();
+      try (LeaseSession renewals = client.keepAlive()) {
+        renewals.renew(lease);
+        assertThat(message(renewals.next()).getTTL()).isEqualTo(600);
+      }
+      watch.create(Requests.watch("counter").setStartRevision(first));
+
+      var printed = CompletableFuture.supplyAsync(() -> switchAt(switched));
+      long next = first;
+      for (boolean last = false; !last; next++) {
+        last = printed.isDone();
+        var put = Requests.put("counter", Long.toString(next)).build();
+        assertThat(client.kv().put(put).getHeader().getRevision()).isEqualTo(next);
+      }
+
+      assertThat(printed.join())
+          .contains("HashKV", "puts came through Rowan", "Rowan owns the store");
+      for (long seen = first; seen < next; ) {
+        for (Event event : message(watch.next()).getEventsList()) {
+          assertThat(event.getKv().getValue().toStringUtf8()).isEqualTo(Long.toString(seen++));
+        }
+      }
+      var _ = client.kv().put(Requests.put("leased", "1").setLease(lease).build());
+      assertThatThrownBy(() -> old.kv().put(Requests.put("direct", "2").build()))
+          .hasMessageContaining("corrupt cluster");
+    }
+  }
+
+  @Test
+  void twoInstancesOverPostgresTakeOverFromEtcd() {
+    String database = PostgresServer.shared().newDatabase();
+    try (Server etcd = Etcd.start()) {
+      var starting = CompletableFuture.supplyAsync(() -> Embedded.over(database, follow(etcd)));
+      try (Server one = Embedded.over(database, follow(etcd));
+          Server other = starting.join()) {
+        assertTakesOver(etcd, one, other);
+      }
+    }
+  }
+
+  @Test
+  void mariaDbTakesOverFromAQuorum() {
+    try (Server source = Server.follower(Embedded.quorum(3));
+        Server rowan = Embedded.overMariaDb(follow(source))) {
+      assertTakesOver(source, rowan, rowan);
+    }
+  }
+
+  /** etcd sends up to 1,000 revisions in one response to a watcher that catches up. */
+  @Test
+  void aFollowerCatchesUpWithMoreThanAResponseMayHold() {
+    String file = Rowan.newFile();
+    try (Server etcd = Etcd.start();
+        Client direct = etcd.client()) {
+      Embedded.over(file, follow(etcd)).close();
+      for (int i = 0; i < 50; i++) {
+        var _ = direct.kv().put(Requests.put("large" + i, "v".repeat(1 << 20)).build());
+      }
+
+      try (Server rowan = Embedded.over(file, follow(etcd));
+          Client client = rowan.client()) {
+        await()
+            .ignoreExceptions()
+            .until(() ->
+                client.kv().range(Requests.all().setCountOnly(true).build()).getCount() == 50);
+        assertThat(switchAt(rowan)).contains("HashKV at revision 51");
+      }
+    }
+  }
+
+  /** etcd's hash includes the row that raised the revision, which is no key. */
+  @Test
+  void anEtcdWithARaisedRevisionIsComparedByItsKeys() {
+    Path folder = Server.newFolder("bumped");
+    String snapshot = folder.resolve("snapshot").toString();
+    try (Server etcd = Etcd.start()) {
+      Tools.etcdctl(etcd, "put", "a", "1");
+      Tools.etcdctl(etcd, "snapshot", "save", snapshot);
+    }
+    Program restored =
+        Program.run(
+            GoProgram.ETCDUTL,
+            "",
+            List.of(
+                "snapshot",
+                "restore",
+                snapshot,
+                "--data-dir=" + folder.resolve("data"),
+                "--name=oracle",
+                "--initial-cluster=oracle=http://localhost:2380",
+                "--bump-revision=1000",
+                "--mark-compacted"));
+    assertThat(restored.status()).as(restored.output()).isZero();
+
+    try (Server etcd = Etcd.over(folder, Ports.free());
+        Server rowan = Embedded.overSqlite(follow(etcd))) {
+      Tools.etcdctl(rowan, "put", "b", "2");
+
+      assertThat(switchAt(rowan)).contains("at revision 1003", "Rowan owns the store");
+    }
+  }
+}
