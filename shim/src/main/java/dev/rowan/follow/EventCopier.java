@@ -37,9 +37,6 @@ final class EventCopier implements AutoCloseable {
   /** Whether the next watch asks for fragments, because the last one ended without them. */
   private boolean fragments;
 
-  /** Whether the watch is that of the first copy, which has a connection of its own. */
-  private boolean first;
-
   /** Watches in a row that were given up as silent. Each gets twice the time of the last. */
   private int silent;
 
@@ -64,7 +61,6 @@ final class EventCopier implements AutoCloseable {
     this.timing = timing;
     this.folder = folder;
     this.watch = first;
-    this.first = first != null;
   }
 
   /** Whether events have arrived that are not stored yet. Any thread. */
@@ -104,7 +100,6 @@ final class EventCopier implements AutoCloseable {
     Member member = watch == null ? source.ready(ownership) : null;
     if (member != null) {
       watch = SourceWatch.open(member, copy.revision(), folder, fragments);
-      first = false;
     }
     return watch;
   }
@@ -130,15 +125,15 @@ final class EventCopier implements AutoCloseable {
     }
   }
 
-  /** Whether the source has newer revisions, and this watch doesn't deliver them. */
+  /** Whether the watch is of a member that was given up, or doesn't deliver newer revisions. */
   private boolean isSilent(SourceWatch open, Ownership ownership) {
     Member inUse = source.ready(ownership);
-    Duration patience = first || open.member == inUse ? timing.answerMax() : timing.retry();
-    long nanos = patience.toNanos() << silent;
-    return inUse != null
-        && lag.revisions() > 0
-        && lag.time().toNanos() > nanos
-        && open.silentNanos() > nanos;
+    if (inUse == null) {
+      return false;
+    }
+    long nanos = timing.answerMax().toNanos() << silent;
+    return !inUse.url().equals(open.member.url())
+        || (lag.revisions() > 0 && lag.time().toNanos() > nanos && open.silentNanos() > nanos);
   }
 
   /**

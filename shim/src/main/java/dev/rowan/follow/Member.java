@@ -89,6 +89,10 @@ final class Member implements AutoCloseable {
     this.answerMax = answerMax;
   }
 
+  String url() {
+    return etcd.toString();
+  }
+
   /** A channel whose calls fail, and whose watches end, if the member has no leader. */
   Channel led() {
     Metadata headers = new Metadata();
@@ -303,6 +307,9 @@ final class Member implements AutoCloseable {
   /** Describes a failure in a few words. */
   static String describe(Throwable failure) {
     Status status = Status.fromThrowable(failure);
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no answer in time";
+    }
     String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
     Throwable cause = status.getCause();
     return text.replaceFirst("(?s)\\s*Channel Pipeline: .*", "")
@@ -311,7 +318,7 @@ final class Member implements AutoCloseable {
 
   @Override
   public String toString() {
-    return etcd.toString();
+    return url();
   }
 
   @Override

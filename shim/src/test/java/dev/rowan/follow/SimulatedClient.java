@@ -75,7 +75,7 @@ final class SimulatedClient implements Runnable {
         acknowledged(kv.txn(txn.build()).getHeader(), value, direct);
       }
       case 4 -> grant(server, direct);
-      case 5 -> revoke(server, direct);
+      case 5 -> revoke(server);
       default -> {
         long lease =
             leases.isEmpty() || random.nextBoolean()
@@ -118,7 +118,7 @@ final class SimulatedClient implements Runnable {
     }
   }
 
-  private void revoke(Channel server, boolean direct) {
+  private void revoke(Channel server) {
     if (leases.size() < 3) {
       return;
     }
