@@ -18,6 +18,8 @@ final class Faults {
     ARRIVE_LATE,
     /** The step waits until the switch counts as abandoned. */
     STALL,
+    /** Another follower fences the source before a call. */
+    RIVAL,
     CRASH_BEFORE,
     CRASH_AFTER
   }

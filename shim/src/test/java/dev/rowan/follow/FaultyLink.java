@@ -24,19 +24,14 @@ final class FaultyLink implements ClientInterceptor {
   private final Faults faults;
   private final Runnable crash;
   private final Runnable stall;
-  private final Queue<AlarmRequest> late;
+  private final SimulatedTakeover history;
   private final Set<ClientCall<?, ?>> open = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Makes a link.
-   *
-   * @param late receives the alarms that are still on their way
-   */
-  FaultyLink(Faults faults, Runnable crash, Runnable stall, Queue<AlarmRequest> late) {
+  FaultyLink(Faults faults, Runnable crash, Runnable stall, SimulatedTakeover history) {
     this.faults = faults;
     this.crash = crash;
     this.stall = stall;
-    this.late = late;
+    this.history = history;
   }
 
   /** Ends the running calls, whose requests may have had their effect. */
@@ -51,6 +46,8 @@ final class FaultyLink implements ClientInterceptor {
     Faults.Kind fault = ofSwitch ? faults.step() : Faults.Kind.NONE;
     if (fault == Faults.Kind.STALL) {
       stall.run();
+    } else if (fault == Faults.Kind.RIVAL) {
+      history.rivalFences();
     } else if (fault == Faults.Kind.CRASH_BEFORE) {
       crash.run();
     }
@@ -75,7 +72,7 @@ final class FaultyLink implements ClientInterceptor {
     @Override
     public void sendMessage(Q message) {
       if (arrives && message instanceof AlarmRequest alarm) {
-        late.add(alarm);
+        history.lateAlarms.add(alarm);
       }
     }
 

@@ -143,6 +143,10 @@ class FollowerTest {
   private static String run(int status, Running server, String... arguments) {
     List<String> all = new ArrayList<>(List.of("switch", "--endpoints=" + server.url()));
     all.addAll(List.of(arguments));
+    return command(status, all);
+  }
+
+  private static String command(int status, List<String> all) {
     var output = new ByteArrayOutputStream();
     var printed = new PrintStream(output, true, StandardCharsets.UTF_8);
     int ended = Main.run(all, Map.of(), printed, printed);
@@ -184,6 +188,25 @@ class FollowerTest {
     assertThat(run(0, follower)).isEqualTo("Rowan owns the store, since revision 3\n");
     follower.stop();
     assertThat(start("follower", 0).get("c")).containsExactly("3");
+  }
+
+  @Test
+  void aStandbyKeepsItsHistoryAndItsBackupWithoutItsSource() throws Exception {
+    Running source = source();
+    String archive = Files.createDirectory(folder.resolve("archive")).toUri().toString();
+    Running follower = follower("--history-retention=1h", "--backup-url=" + archive);
+    source.put("a", "old");
+    var _ = source.kv().compact(CompactionRequest.newBuilder().setRevision(source.put("a", "new")).build());
+    assertThat(follower.get("a")).containsExactly("new");
+    await().ignoreExceptions().until(() -> command(0, List.of("backup", "verify", "--backup-url=" + archive)) != null);
+    source.stop();
+
+    assertThat(command(0, List.of("show", "a", "--at=2", "--endpoints=" + follower.url()))).contains("old");
+    follower.stop();
+    command(0, List.of("restore", archive, "--data-dir=" + folder.resolve("restored")));
+    Running restored = start("restored", 0);
+    assertThat(restored.get("a")).containsExactly("new");
+    assertThat(restored.put("a", "its own")).isEqualTo(4);
   }
 
   @Test

@@ -35,7 +35,7 @@ final class SimulatedInstance implements AutoCloseable {
   SimulatedInstance(SimulatedTakeover history, @Nullable SourceWatch first)
       throws LogException, IOException {
     this.history = history;
-    link = new FaultyLink(faults, this::crash, this::stall, history.lateAlarms);
+    link = new FaultyLink(faults, this::crash, this::stall, history);
     Host host = Host.of(MemoryBudget.ofHeap(), this::failed);
     RevisionLog log = history.shared ? ChangedLog.shared(this::call) : ChangedLog.of(this::call);
     Store store = Served.load(log, host);

@@ -1,5 +1,9 @@
 package dev.rowan.follow;
 
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -102,6 +106,9 @@ final class SimulatedTakeover implements AutoCloseable {
   /** The ownership in the database. */
   private volatile Ownership ownership = Ownership.newBuilder().setPhase(Phase.FOLLOWING).build();
 
+  /** Whether another follower has found its own fence alone at the source, and so takes over. */
+  private volatile boolean rivalOwns;
+
   private long forcedAt = Long.MAX_VALUE;
 
   /**
@@ -187,7 +194,7 @@ final class SimulatedTakeover implements AutoCloseable {
     Store source = source().store;
     if (FollowRows.owns(now) && !sourceLost && now.equals(ownership)) {
       boolean fenced = source.alarms().stream().anyMatch(a -> a.getMemberID() == now.getFence());
-      if (!fenced || source.view().revision() != now.getTakenRevision()) {
+      if (!fenced || rivalOwns || source.view().revision() != now.getTakenRevision()) {
         promises.broken(
             "two stores are writable: the source is at %d with %s, the follower has %s"
                 .formatted(source.view().revision(), source.alarms(), now));
@@ -257,17 +264,18 @@ final class SimulatedTakeover implements AutoCloseable {
     finish();
   }
 
-  /** Every instance must acknowledge a write, whatever has happened before. */
+  /** Every instance must serve, whatever has happened before. */
   private void awaitWrites() {
     int before = promises.acknowledgements();
     await("writes of the clients", () -> promises.acknowledgements() > before + 3);
     for (SimulatedInstance instance : instances) {
       await(
-          "a write at each instance",
-          () ->
-              KVGrpc.newBlockingStub(instance.served.client)
-                  .put(SmallStore.request("probe", "").build())
-                  .hasHeader());
+          "a write and a read at each instance",
+          () -> {
+            var kv = KVGrpc.newBlockingStub(instance.served.client);
+            return kv.put(SmallStore.request("probe", "").build()).hasHeader()
+                && kv.range(RangeRequest.newBuilder().setKey(Member.ALL).build()).hasHeader();
+          });
     }
   }
 
@@ -312,6 +320,15 @@ final class SimulatedTakeover implements AutoCloseable {
     instance.faults.eventDelayNanos = random.nextLong(Duration.ofMillis(6).toNanos());
   }
 
+  private List<AlarmMember> rivalsAlarm(AlarmAction action) {
+    var alarm = AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(1);
+    return MaintenanceGrpc.newBlockingStub(source().client).alarm(alarm.build()).getAlarmsList();
+  }
+
+  void rivalFences() {
+    rivalOwns = rivalsAlarm(AlarmAction.ACTIVATE).equals(rivalsAlarm(AlarmAction.GET));
+  }
+
   private void deliverLateAlarms() {
     for (AlarmRequest alarm = lateAlarms.poll(); alarm != null; alarm = lateAlarms.poll()) {
       var _ = MaintenanceGrpc.newBlockingStub(source().client).alarm(alarm);
@@ -325,19 +342,23 @@ final class SimulatedTakeover implements AutoCloseable {
       return;
     }
     SimulatedInstance instance = anyInstance(random);
-    Faults.Kind kind = Faults.Kind.values()[calm ? 0 : random.nextInt(Faults.Kind.values().length)];
+    List<Faults.Kind> kinds = List.of(Faults.Kind.values());
+    Faults.Kind kind = calm ? Faults.Kind.NONE : kinds.get(random.nextInt(kinds.size()));
     instance.faults.plan(kind, 1 + random.nextInt(STEPS_MAX));
-    var rival =
+    var second =
         CompletableFuture.supplyAsync(
             shared && !calm && random.nextInt(4) == 0
                 ? () -> ask(instances.get(1 - instances.indexOf(instance)), request(Action.SWITCH))
                 : () -> false,
             task -> Thread.ofPlatform().start(task));
-    boolean switched = ask(instance, request(Action.SWITCH)) | rival.join();
+    boolean own = ask(instance, request(Action.SWITCH));
+    boolean switched = second.join() || own;
     if (instance.faults.happened()) {
       seen.add(kind.toString());
     }
     instance.faults.plan(Faults.Kind.NONE, 0);
+    rivalOwns = false;
+    rivalsAlarm(AlarmAction.DEACTIVATE);
     assertThat(switched || !calm).as("a switch without faults").isTrue();
     assertThat(!switched || FollowRows.owns(ownership)).as("a reported switch").isTrue();
   }

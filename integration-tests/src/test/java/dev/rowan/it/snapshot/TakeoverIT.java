@@ -90,6 +90,22 @@ final class TakeoverIT {
     }
   }
 
+  /** It would serve stale reads once the store follows again. */
+  @Test
+  void anInstanceWithoutTheFlagEndsAtAFreeze() {
+    String database = PostgresServer.shared().newDatabase();
+    try (Server etcd = Etcd.start();
+        Server rowan = Embedded.over(database, follow(etcd))) {
+      switchAt(rowan);
+      try (Server plain = Rowan.over(database)) {
+        Embedded.output("switch", "--freeze", "--endpoints=" + Members.url(rowan.port()));
+
+        assertThat(plain.process().awaitExit()).isOne();
+        assertThat(plain.process().log()).contains("Start this one with --follow");
+      }
+    }
+  }
+
   @Test
   void mariaDbTakesOverFromAQuorum() {
     try (Server source = Server.follower(Embedded.quorum(3));
