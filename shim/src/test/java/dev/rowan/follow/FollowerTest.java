@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator sees: whole servers in this process, and the command {@code rowan switch}. */
-@Suite.Ci
+@Suite.Follow
 class FollowerTest {
   @TempDir Path folder;
   private final List<Running> started = new ArrayList<>();
@@ -196,12 +196,18 @@ class FollowerTest {
     String archive = Files.createDirectory(folder.resolve("archive")).toUri().toString();
     Running follower = follower("--history-retention=1h", "--backup-url=" + archive);
     source.put("a", "old");
-    var _ = source.kv().compact(CompactionRequest.newBuilder().setRevision(source.put("a", "new")).build());
+    var _ =
+        source
+            .kv()
+            .compact(CompactionRequest.newBuilder().setRevision(source.put("a", "new")).build());
     assertThat(follower.get("a")).containsExactly("new");
-    await().ignoreExceptions().until(() -> command(0, List.of("backup", "verify", "--backup-url=" + archive)) != null);
+    await()
+        .ignoreExceptions()
+        .until(() -> command(0, List.of("backup", "verify", "--backup-url=" + archive)) != null);
     source.stop();
 
-    assertThat(command(0, List.of("show", "a", "--at=2", "--endpoints=" + follower.url()))).contains("old");
+    assertThat(command(0, List.of("show", "a", "--at=2", "--endpoints=" + follower.url())))
+        .contains("old");
     follower.stop();
     command(0, List.of("restore", archive, "--data-dir=" + folder.resolve("restored")));
     Running restored = start("restored", 0);

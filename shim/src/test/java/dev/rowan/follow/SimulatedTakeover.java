@@ -1,9 +1,5 @@
 package dev.rowan.follow;
 
-import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
-import dev.rowan.proto.etcdserverpb.AlarmMember;
-import dev.rowan.proto.etcdserverpb.AlarmType;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +16,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
@@ -321,7 +320,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   private List<AlarmMember> rivalsAlarm(AlarmAction action) {
-    var alarm = AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(1);
+    var alarm =
+        AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(1);
     return MaintenanceGrpc.newBlockingStub(source().client).alarm(alarm.build()).getAlarmsList();
   }
 

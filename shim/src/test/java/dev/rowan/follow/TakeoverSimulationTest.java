@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Drowan.takeover.histories} sets their number.
  */
+@Suite.Ci
 @Suite.Seeds
 class TakeoverSimulationTest {
   private static final int HISTORIES = Integer.getInteger("rowan.takeover.histories", 24);

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.backup.snapshot.bolt.BoltWriter;
 import dev.rowan.base.etcd.Identity;
-import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -27,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * only matter for a store without live keys: its HashKV includes all rows.
  */
 final class SnapshotFile implements LogScans.ScanVisitor {
+  /** etcd 3.6 and 3.7 have the same schema, but 3.6 doesn't start on a file that says 3.7. */
+  private static final ByteString FILE_VERSION = ByteString.copyFromUtf8("3.6.0");
+
   private final @Nullable StoreView view;
   private final Identity identity;
   private final TempFile temp;
@@ -70,8 +72,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     }
     file.bucket(EtcdBuckets.MEMBERS);
     file.bucket(EtcdBuckets.MEMBERS_REMOVED);
-    file.bucket(EtcdBuckets.CLUSTER)
-        .put(EtcdBuckets.CLUSTER_VERSION, ByteString.copyFromUtf8(Version.ETCD_STORAGE));
+    file.bucket(EtcdBuckets.CLUSTER).put(EtcdBuckets.CLUSTER_VERSION, FILE_VERSION);
     BoltBucket meta = file.bucket(EtcdBuckets.META);
     meta.put(EtcdBuckets.CONF_STATE, confState());
     meta.put(EtcdBuckets.CONSISTENT_INDEX, number(head.position()));
@@ -80,7 +81,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
       meta.put(EtcdBuckets.FINISHED_COMPACT, compacted);
       meta.put(EtcdBuckets.SCHEDULED_COMPACT, compacted);
     }
-    meta.put(EtcdBuckets.STORAGE_VERSION, ByteString.copyFromUtf8(Version.ETCD_STORAGE));
+    meta.put(EtcdBuckets.STORAGE_VERSION, FILE_VERSION);
     meta.put(EtcdBuckets.TERM, number(identity.term()));
     prunedTo = view == null ? -1 : Math.min(head.compactRevision(), view.revision());
     revisionWithoutRow = head.compactRevision() == head.revision() ? head.revision() : 0;
