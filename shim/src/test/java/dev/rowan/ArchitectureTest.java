@@ -345,6 +345,8 @@ class ArchitectureTest {
             "dev.rowan.backup.snapshot")
         .and()
         .doNotHaveSimpleName("HistoryExclusions")
+        .and()
+        .doNotHaveSimpleName("FirstCopy")
         .should()
         .callMethodWhere(
             describe(
@@ -375,6 +377,7 @@ class ArchitectureTest {
             "WatchRequests",
             "Store",
             "KvReads",
+            "Relay",
             "RangeStream",
             "Authenticator",
             "Readers",
@@ -425,6 +428,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("Backups")
         .and()
         .doNotHaveSimpleName("RemoteConsole")
+        .and()
+        .haveNameNotMatching("dev\\.rowan\\.follow\\.(Loop|Switch|DirectWrites)")
         .should()
         .callMethodWhere(
             describe(

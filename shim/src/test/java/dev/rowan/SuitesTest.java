@@ -112,7 +112,8 @@ final class SuitesTest {
   @Test
   void testsAwaitConditionsAndNotTheClock() {
     assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
-        .containsExactlyInAnyOrder("FaultyCalls.java", "TcpProxy.java", "Caller.java");
+        .containsExactlyInAnyOrder(
+            "FaultyCalls.java", "Faults.java", "TcpProxy.java", "Caller.java");
     assertThat(
             matching(
                 "\\.until\\(\\s*\\(\\) ->\\s*(System\\.(nanoTime|currentTimeMillis)|Instant\\.now|since\\()"))

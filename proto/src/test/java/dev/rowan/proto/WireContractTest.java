@@ -36,7 +36,8 @@ class WireContractTest {
   private static final Path SOURCES = Path.of("src/main/proto");
 
   /** What etcd doesn't have. */
-  private static final Set<String> OWN = Set.of("archive.proto", "history.proto", "quorum.proto");
+  private static final Set<String> OWN =
+      Set.of("archive.proto", "follow.proto", "history.proto", "quorum.proto");
 
   private static final List<FileDescriptor> FILES =
       List.of(

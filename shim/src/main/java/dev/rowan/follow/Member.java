@@ -89,6 +89,11 @@ final class Member implements AutoCloseable {
     this.answerMax = answerMax;
   }
 
+  /** The same connection, with another time for each answer. */
+  Member within(Duration time) {
+    return new Member(etcd, clusterId, time);
+  }
+
   String url() {
     return etcd.toString();
   }

@@ -45,6 +45,9 @@ final class SourcePoller {
   /** The source's compact revision, which the copy may not have reached. */
   private long compactRevision = -1;
 
+  /** How long the last question took, with or without an answer. */
+  private long tookNanos;
+
   private long takeovers;
   private @Nullable Member announced;
 
@@ -175,7 +178,7 @@ final class SourcePoller {
       compactRevision = -1;
     }
     long known = copy.revision();
-    Member.Position position = member.position(Math.max(compactRevision, copy.compactRevision()));
+    Member.Position position = position(member, Math.max(compactRevision, copy.compactRevision()));
     if (position.revision() < known) {
       throw member.wentBackwards(position.revision(), known);
     }
@@ -187,5 +190,18 @@ final class SourcePoller {
       log.atInfo().addKeyValue("url", member).log("following a member of the source");
     }
     return position;
+  }
+
+  /** An overloaded source gets more time. Otherwise no member would ever count as serving. */
+  private Member.Position position(Member member, long knownCompactRevision) {
+    long nanos =
+        Math.max(
+            timing.answerMax().toNanos(), Math.min(4 * tookNanos, timing.requestMax().toNanos()));
+    long began = System.nanoTime();
+    try {
+      return member.within(Duration.ofNanos(nanos)).position(knownCompactRevision);
+    } finally {
+      tookNanos = System.nanoTime() - began;
+    }
   }
 }

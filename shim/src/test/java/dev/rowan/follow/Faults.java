@@ -1,6 +1,9 @@
 package dev.rowan.follow;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.random.RandomGenerator;
 
 /**
  * The faults that a history has drawn for one instance. A switch is a sequence of steps: its calls
@@ -34,7 +37,17 @@ final class Faults {
   volatile boolean cut;
 
   /** The longest delay of a response of the source's watch. */
-  volatile long eventDelayNanos;
+  volatile int eventMillisMax;
+
+  /** Stands for a slow disk or network. */
+  static void delay(Duration time) {
+    LockSupport.parkNanos(time.toNanos());
+  }
+
+  /** The same for a random time of at most so many milliseconds. */
+  static void delay(RandomGenerator random, int millisMax) {
+    delay(Duration.ofNanos(random.nextLong(Duration.ofMillis(millisMax).toNanos() + 1)));
+  }
 
   /** Plans a fault for the step with this number, from 1. */
   void plan(Kind kind, int step) {

@@ -14,8 +14,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** The way from one instance to the source. It loses, delays and cuts calls. Any thread. */
@@ -104,9 +102,8 @@ final class FaultyLink implements ClientInterceptor {
           new SimpleForwardingClientCallListener<>(listener) {
             @Override
             public void onMessage(R message) {
-              if (message instanceof WatchResponse && faults.eventDelayNanos > 0) {
-                LockSupport.parkNanos(
-                    ThreadLocalRandom.current().nextLong(faults.eventDelayNanos + 1));
+              if (message instanceof WatchResponse) {
+                Faults.delay(history.latency, faults.eventMillisMax);
               }
               if (!losesResponse) {
                 super.onMessage(message);

@@ -14,11 +14,9 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.locks.LockSupport;
 
 /** Writes, reads and uses leases at random servers, one call at a time, and notes the answers. */
 final class SimulatedClient implements Runnable {
@@ -53,7 +51,7 @@ final class SimulatedClient implements Runnable {
           promises.broken("a request failed without a fault: " + e.getStatus());
         }
       }
-      LockSupport.parkNanos(random.nextLong(Duration.ofMillis(8).toNanos()));
+      Faults.delay(random, 8);
     }
   }
 

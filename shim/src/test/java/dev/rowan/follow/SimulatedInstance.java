@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +63,7 @@ final class SimulatedInstance implements AutoCloseable {
   }
 
   private void stall() {
-    LockSupport.parkNanos(history.timing.switchMax().multipliedBy(2).toNanos());
+    Faults.delay(history.timing.switchMax().multipliedBy(2));
   }
 
   private @Nullable Object call(Method method, Object[] arguments) throws Throwable {

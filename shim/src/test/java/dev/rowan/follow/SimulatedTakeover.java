@@ -51,16 +51,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -83,6 +82,9 @@ final class SimulatedTakeover implements AutoCloseable {
   final RevisionLog database;
   final boolean shared;
   final Timing timing;
+
+  /** Draws delays, for any thread. */
+  final Random latency;
 
   /** Whether the history has no faults. No request to the follower may fail then. */
   final boolean calm;
@@ -119,6 +121,7 @@ final class SimulatedTakeover implements AutoCloseable {
     this.random = new SplittableRandom(seed);
     this.folder = Files.createDirectories(folder);
     this.seen = seen;
+    latency = new Random(seed);
     shared = random.nextBoolean();
     calm = random.nextInt(5) == 0;
     losesSource = !calm && random.nextInt(6) == 0;
@@ -206,7 +209,7 @@ final class SimulatedTakeover implements AutoCloseable {
     synchronized (database) {
       TimeUnit.NANOSECONDS.timedWait(database, atMost.toNanos());
     }
-    LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(Duration.ofMillis(20).toNanos()));
+    Faults.delay(latency, 20);
     synchronized (database) {
       return database.head().position();
     }
@@ -314,9 +317,9 @@ final class SimulatedTakeover implements AutoCloseable {
     SimulatedInstance instance = anyInstance(random);
     instance.faults.cut = true;
     instance.link.breakCalls();
-    LockSupport.parkNanos(random.nextLong(Duration.ofMillis(60).toNanos()));
+    Faults.delay(random, 60);
     instance.faults.cut = false;
-    instance.faults.eventDelayNanos = random.nextLong(Duration.ofMillis(6).toNanos());
+    instance.faults.eventMillisMax = random.nextInt(6);
   }
 
   private List<AlarmMember> rivalsAlarm(AlarmAction action) {
@@ -416,7 +419,7 @@ final class SimulatedTakeover implements AutoCloseable {
       instance.faults.cut = true;
       instance.link.breakCalls();
     }
-    LockSupport.parkNanos(random.nextLong(Duration.ofMillis(30).toNanos()));
+    Faults.delay(random, 30);
     source().disappear();
     await("a forced switch", () -> ask(anyInstance(random), request(Action.FORCE)));
     forcedAt = ownership.getTakenRevision();

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -39,14 +38,19 @@ final class KubeadmTakeoverIT {
   private static final Duration AWAIT_MAX = Duration.ofMinutes(2);
   private static final int APISERVERS = 2;
 
-  private final String network =
-      "127.%d.%d.".formatted(1 + new Random().nextInt(250), new Random().nextInt(250));
+  /** Loopback addresses that no other test has, named after a port that none has. */
+  private final String network = network(Ports.free());
+
   private final List<ControlPlaneNode> nodes = new ArrayList<>();
   private final List<KubernetesApi> apis = new ArrayList<>();
   private final List<Integer> ports = List.of(Ports.free(), Ports.free());
   private final ConfigMapLoad load = new ConfigMapLoad();
   private Iterator<String> blocks;
   private String variables;
+
+  private static String network(int port) {
+    return "127.%d.%d.".formatted(port >> 8, port & 0xff);
+  }
 
   @AfterEach
   void stop() {

@@ -9,6 +9,7 @@ import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import dev.rowan.proto.v3electionpb.ElectionGrpc;
 import dev.rowan.proto.v3lockpb.LockGrpc;
 import io.grpc.MethodDescriptor;
@@ -29,7 +30,8 @@ class CallRuleTest {
           AuthGrpc.getServiceDescriptor(),
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
-          HistoryGrpc.getServiceDescriptor());
+          HistoryGrpc.getServiceDescriptor(),
+          TakeoverGrpc.getServiceDescriptor());
 
   @Test
   void theTableHasExactlyTheServedMethods() {

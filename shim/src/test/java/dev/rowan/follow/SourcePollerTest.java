@@ -1,0 +1,55 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Host;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SourcePollerTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+
+  @Test
+  void aSourceThatNeverAnswersInTheShortestTimeStillServes() throws Exception {
+    var timing = new Timing(LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
+    Host host = SmallStore.host();
+    Endpoint endpoint = Endpoint.parse("", folder.resolve("follower"));
+    List<URI> urls = List.of(SimulatedTakeover.url(0));
+    try (Served etcd =
+        Served.owner(Endpoint.parse("", folder.resolve("source")), SmallStore.host())) {
+      Source.Connector connector =
+          url ->
+              LiveEtcd.over(
+                  new LiveSource(url, null, null, null, null, ByteString.EMPTY), etcd.connect());
+      try (var first = new FirstCopy(urls, connector, -1, new CompletableFuture<>())) {
+        assertThat(first.attempt(endpoint)).isTrue();
+      }
+      try (Store store = Served.load(endpoint.open(true), host);
+          var source = new Source(urls, connector, timing.answerMax())) {
+        var copy = new LocalCopy(store, LONG);
+        var lag = new Lag(copy::revision, System::nanoTime);
+        var poller =
+            new SourcePoller(copy, source, lag, timing, host.loop(), new Loop("", host, LONG));
+
+        await()
+            .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+            .until(() -> poller.step().equals(LONG) && source.ready(copy.ownership()) != null);
+      }
+    }
+  }
+}
