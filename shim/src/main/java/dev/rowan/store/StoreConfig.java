@@ -1,5 +1,6 @@
 package dev.rowan.store;
 
+import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Retention;
 import dev.rowan.store.request.Caller;
@@ -28,9 +29,6 @@ public record StoreConfig(
     Compaction compaction,
     @Nullable HistoryConfig history) {
 
-  /** etcd's default of --quota-backend-bytes. */
-  private static final long QUOTA_BYTES = 2L << 30;
-
   /** etcd's defaults. */
   public static final StoreConfig DEFAULTS =
       new StoreConfig(
@@ -46,7 +44,7 @@ public record StoreConfig(
 
   /** The quota in bytes; negative for no limit. */
   public long quota() {
-    return quotaBytes == 0 ? QUOTA_BYTES : quotaBytes;
+    return Quota.bytes(quotaBytes);
   }
 
   /**

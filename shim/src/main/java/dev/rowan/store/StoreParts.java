@@ -146,7 +146,7 @@ final class StoreParts {
     compactionHashes =
         new CompactionHashes(
             log, state.head().compactRevision(), size, longTasks, this::resumePruning);
-    quota = new Quota(config.quota(), size, state.alarms(), sequencer, identity.memberId());
+    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
     pace = new Pace(config.compaction().stepPause(), quota::isNear, System::nanoTime);
     pruner =
         new Pruner(

@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * added. Concurrent requests may exceed the quota together.
  */
 public final class Quota {
+  /** etcd's default. */
+  private static final long DEFAULT_BYTES = 2L << 30;
+
   /** The size of a lease, as etcd counts it. */
   private static final int LEASE_BYTES = 64;
 
@@ -41,17 +44,22 @@ public final class Quota {
   /**
    * Creates a quota.
    *
-   * @param configuredBytes negative for no limit
+   * @param configuredBytes 0 for the default, negative for no limit
    * @param memberId the member that raises the alarm
    */
   public Quota(
       long configuredBytes, StoreSize size, AlarmStore alarms, Sequencer sequencer, long memberId) {
-    this.configuredBytes = configuredBytes;
+    this.configuredBytes = bytes(configuredBytes);
     this.size = size;
     this.alarms = alarms;
     this.sequencer = sequencer;
     this.ownAlarm =
         AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
+  }
+
+  /** The quota that a setting stands for; negative for no limit. */
+  public static long bytes(long configuredBytes) {
+    return configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
   }
 
   /** The quota as Status reports it; negative for no limit. */
