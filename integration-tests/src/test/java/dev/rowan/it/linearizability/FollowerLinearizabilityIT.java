@@ -38,16 +38,7 @@ final class FollowerLinearizabilityIT extends LinearizabilityContract {
     }
     faults.add(Fault.momentary("cut all connections", database::cutConnections));
     faults.add(new Fault("kill the database", database::kill, database::startAgain));
-    return new Subject(
-        instances,
-        faults,
-        () -> {
-          servers.forEach(Server::close);
-          route.requests().close();
-          route.responses().close();
-          proxy.close();
-          database.close();
-        });
+    return new Subject(instances, faults, () -> Instances.stop(servers, route, proxy, database));
   }
 
   private static Server follower(String endpoint, int sourcePort) {

@@ -27,13 +27,16 @@ final class Instances {
     return new Subject(
         instances,
         faults(database, proxy.faults(route), instances),
-        () -> {
-          servers.forEach(Server::close);
-          route.requests().close();
-          route.responses().close();
-          proxy.close();
-          database.close();
-        });
+        () -> stop(servers, route, proxy, database));
+  }
+
+  /** Stops the servers, then their faulty network, and then their database. */
+  static void stop(List<Server> servers, Route route, Proxy proxy, DatabaseServer database) {
+    servers.forEach(Server::close);
+    route.requests().close();
+    route.responses().close();
+    proxy.close();
+    database.close();
   }
 
   /** Starts the instances concurrently, so that they also race to set up the empty database. */
