@@ -31,6 +31,7 @@ final class RestoreOptions {
 
       Restores an etcd snapshot file, as etcdctl snapshot save writes it, or the data directory of a
       stopped etcd into an empty store: keys with every revision, leases, users, roles and alarms.
+      The snapshot may be in a ZIP archive, as K3s compresses it.
       With s3://bucket/prefix or file:///folder it restores the archive of --backup-url.
       If the restore fails, the store stays empty.
 

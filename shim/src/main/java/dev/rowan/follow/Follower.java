@@ -2,7 +2,7 @@ package dev.rowan.follow;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -122,7 +122,7 @@ public final class Follower implements Upstream, AutoCloseable {
 
   /** The folder for events that wait. */
   static Path folder(Endpoint endpoint) {
-    return LiveImport.existing(endpoint.spoolFolder());
+    return TempFile.existing(endpoint.spoolFolder());
   }
 
   private void register(Registrar register) {

@@ -4,8 +4,6 @@ import dev.rowan.support.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 
@@ -26,13 +24,6 @@ final class Checksum {
    * @param skip accepts a missing or wrong checksum
    * @return the file's size without the checksum
    */
-  static long check(Path path, boolean skip) throws IOException, CommandException {
-    try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
-      return check(file, path.toString(), skip);
-    }
-  }
-
-  /** Checks an open file, from its beginning. */
   static long check(FileChannel file, String name, boolean skip)
       throws IOException, CommandException {
     long size = file.size();
@@ -55,11 +46,9 @@ final class Checksum {
    *
    * @param content the size without the checksum, from {@link #check}
    */
-  static long token(Path path, long content) throws IOException {
-    try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
-      long number = ByteBuffer.wrap(digest(file, content)).getLong() & Long.MAX_VALUE;
-      return Math.max(1, number);
-    }
+  static long token(FileChannel file, long content) throws IOException {
+    long number = ByteBuffer.wrap(digest(file.position(0), content)).getLong() & Long.MAX_VALUE;
+    return Math.max(1, number);
   }
 
   /** Computes the SHA-256 of a file's next bytes. */

@@ -1,5 +1,7 @@
 package dev.rowan.backup.snapshot;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
 import dev.rowan.dialects.LogException;
@@ -35,7 +37,12 @@ public final class Restore {
    */
   public static RestoreReport restore(RestoreSource from, Endpoint target, Progress progress)
       throws CommandException {
-    return restore(from, progress, target.toString(), _ -> RestoreTarget.open(target));
+    return restore(
+        from,
+        progress,
+        target.toString(),
+        target.spoolFolder(),
+        (_, _) -> RestoreTarget.open(target));
   }
 
   /**
@@ -46,14 +53,13 @@ public final class Restore {
    */
   public static RestoreReport restore(RestoreSource from, SeededMember target, Progress progress)
       throws CommandException {
-    Path file = from.path();
     return restore(
         from,
         progress,
         target.file().toString(),
-        bytes -> {
+        new Endpoint.Sqlite(target.file()).spoolFolder(),
+        (content, bytes) -> {
           RestoreTarget.checkNew(target);
-          Path content = Files.isDirectory(file) ? EtcdFolder.store(file, from.walDir()) : file;
           return RestoreTarget.open(target, Checksum.token(content, bytes) + from.bumpRevision());
         });
   }
@@ -65,7 +71,8 @@ public final class Restore {
         new RestoreSource(from.folder(), false, 0),
         Progress.IGNORED,
         target.file().toString(),
-        _ -> {
+        from.folder(),
+        (_, _) -> {
           RestoreTarget.checkNew(target);
           return RestoreTarget.open(target, from.token());
         });
@@ -73,19 +80,23 @@ public final class Restore {
 
   /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
   private interface Opening {
-    RestoreTarget open(long bytes) throws IOException, LogException, CommandException;
+    RestoreTarget open(FileChannel content, long bytes)
+        throws IOException, LogException, CommandException;
   }
 
   private static RestoreReport restore(
-      RestoreSource from, Progress progress, String target, Opening opening)
+      RestoreSource from, Progress progress, String target, Path spool, Opening opening)
       throws CommandException {
     try {
       boolean folder = Files.isDirectory(from.path());
       Path file = folder ? EtcdFolder.store(from.path(), from.walDir()) : from.path();
-      long bytes = Checksum.check(file, folder || from.skipHashCheck());
       FileTime written = Files.getLastModifiedTime(file);
-      try (BoltReader reader = BoltReader.open(file, bytes)) {
-        Source source = Source.of(reader, bytes, progress);
+      try (TempFile unpacked =
+              ZippedSnapshot.isAt(file) ? ZippedSnapshot.unpack(file, spool) : null;
+          FileChannel plain = unpacked == null ? FileChannel.open(file) : null) {
+        FileChannel content = unpacked == null ? requireNonNull(plain) : unpacked.channel();
+        long bytes = Checksum.check(content, file.toString(), folder || from.skipHashCheck());
+        Source source = new Source(content, bytes, progress);
         source.lastCheck = () -> checkSame(file, written);
         source.bumpRevision = from.bumpRevision();
         source.etcd = folder ? from.path().toAbsolutePath() : null;
@@ -123,9 +134,9 @@ public final class Restore {
       throws CommandException {
     try {
       long bytes = Checksum.check(file, name, false);
-      Source source = Source.of(BoltReader.of(file, bytes), bytes, progress);
+      Source source = new Source(file, bytes, progress);
       source.ownership = ownership;
-      return restore(source, target.toString(), _ -> RestoreTarget.openHashed(target));
+      return restore(source, target.toString(), (_, _) -> RestoreTarget.openHashed(target));
     } catch (IOException e) {
       throw unreadable(name, e);
     }
@@ -144,6 +155,7 @@ public final class Restore {
 
   /** A snapshot that is being read, and its progress. */
   private static final class Source {
+    private final FileChannel content;
     private final BoltReader file;
     private final SnapshotHeader header;
     private final long bytes;
@@ -157,16 +169,14 @@ public final class Restore {
     private @Nullable MetaRow ownership;
     private long read;
 
-    private Source(BoltReader file, SnapshotHeader header, long bytes, Progress progress) {
-      this.file = file;
-      this.header = header;
+    /** The caller closes the file. */
+    Source(FileChannel content, long bytes, Progress progress)
+        throws IOException, CommandException {
+      this.content = content;
+      this.file = BoltReader.of(content, bytes);
+      this.header = SnapshotHeader.read(file);
       this.bytes = bytes;
       this.progress = progress;
-    }
-
-    static Source of(BoltReader file, long bytes, Progress progress)
-        throws IOException, CommandException {
-      return new Source(file, SnapshotHeader.read(file), bytes, progress);
     }
 
     <E extends Exception> void forEach(String bucket, BoltReader.Visitor<E> visitor)
@@ -183,7 +193,7 @@ public final class Restore {
 
   private static RestoreReport restore(Source source, String name, Opening opening)
       throws IOException, CommandException {
-    try (RestoreTarget target = opening.open(source.bytes)) {
+    try (RestoreTarget target = opening.open(source.content, source.bytes)) {
       return fill(target, source);
     } catch (LogException e) {
       throw new CommandException(explain(e, name), e);

@@ -83,6 +83,15 @@ public final class TempFile implements AutoCloseable {
     }
   }
 
+  /** The directory itself, or its nearest ancestor that exists. */
+  public static Path existing(Path folder) {
+    Path found = folder.toAbsolutePath();
+    while (!Files.isDirectory(found) && found.getParent() != null) {
+      found = found.getParent();
+    }
+    return found;
+  }
+
   /** Opens a file that is usually closed within seconds. */
   public static TempFile openShortLived(Path folder) throws IOException {
     TempFile file = open(folder, 0);

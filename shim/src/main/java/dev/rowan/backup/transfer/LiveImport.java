@@ -18,8 +18,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -76,7 +74,7 @@ public final class LiveImport {
   private static Optional<Imported> bySnapshot(
       LiveEtcd etcd, Endpoint to, @Nullable MetaRow ownership, Progress progress)
       throws CommandException {
-    try (TempFile temp = TempFile.open(existing(to.spoolFolder()), 0)) {
+    try (TempFile temp = TempFile.open(TempFile.existing(to.spoolFolder()), 0)) {
       if (!download(etcd, temp, progress.firstHalf())) {
         return Optional.empty();
       }
@@ -87,15 +85,6 @@ public final class LiveImport {
     } catch (IOException e) {
       throw new CommandException("writing a snapshot to a file: " + e.getMessage(), e);
     }
-  }
-
-  /** The nearest existing parent folder. A failed import leaves no new folders behind. */
-  public static Path existing(Path folder) {
-    Path found = folder.toAbsolutePath();
-    while (!Files.isDirectory(found) && found.getParent() != null) {
-      found = found.getParent();
-    }
-    return found;
   }
 
   private static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)

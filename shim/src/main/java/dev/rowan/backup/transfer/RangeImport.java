@@ -55,7 +55,7 @@ final class RangeImport {
 
   static Imported read(LiveEtcd etcd, ByteString prefix, Endpoint to, Progress progress)
       throws CommandException {
-    try (TempFile temp = TempFile.open(LiveImport.existing(to.spoolFolder()), 0)) {
+    try (TempFile temp = TempFile.open(TempFile.existing(to.spoolFolder()), 0)) {
       RangeImport ranges = new RangeImport(etcd, temp, progress);
       ranges.collect(prefix);
       return new Imported(
