@@ -26,6 +26,7 @@ public record StoreConfig(
     @Nullable SignedTokens signedTokens,
     RequestChecks limits,
     long quotaBytes,
+    QuotaPolicy quotaPolicy,
     Compaction compaction,
     @Nullable HistoryConfig history) {
 
@@ -39,8 +40,31 @@ public record StoreConfig(
           null,
           new RequestChecks(128, 1536 << 10, 2),
           0,
+          QuotaPolicy.ALARM,
           new Compaction(new Retention.Everything(), 1000, Duration.ofMillis(10)),
           null);
+
+  /** What happens when the store reaches its quota. */
+  public enum QuotaPolicy {
+    /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
+    ALARM,
+    /** Only the requests that don't fit are rejected, so writes resume once there is room. */
+    REJECT
+  }
+
+  public StoreConfig with(QuotaPolicy policy) {
+    return new StoreConfig(
+        requestTimeout,
+        leaseGrace,
+        progressInterval,
+        simpleTokenTtl,
+        signedTokens,
+        limits,
+        quotaBytes,
+        policy,
+        compaction,
+        history);
+  }
 
   /** The quota in bytes; negative for no limit. */
   public long quota() {

@@ -146,7 +146,14 @@ final class StoreParts {
     compactionHashes =
         new CompactionHashes(
             log, state.head().compactRevision(), size, longTasks, this::resumePruning);
-    quota = new Quota(config.quotaBytes(), size, state.alarms(), sequencer, identity.memberId());
+    quota =
+        new Quota(
+            config.quotaBytes(),
+            config.quotaPolicy() == StoreConfig.QuotaPolicy.ALARM,
+            size,
+            state.alarms(),
+            sequencer,
+            identity.memberId());
     pace = new Pace(config.compaction().stepPause(), quota::isNear, System::nanoTime);
     pruner =
         new Pruner(
@@ -222,11 +229,14 @@ final class StoreParts {
     PacedJob measure = threads.onReader(size::measure);
     long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
     var ticks = new AtomicLong();
-    // One task for all three wakes an idle store least often.
+    // One task for all of them wakes an idle store least often.
     threads.every(
         LeaseExpiry.PERIOD,
         () -> {
           leases.expire(state.leases() > 0);
+          if (owns()) {
+            quota.disarmUnwanted(this::submitInBackground);
+          }
           if (ticks.incrementAndGet() % everyNth == 0) {
             expireTokens();
             if (size.isDue()) {
@@ -262,6 +272,7 @@ final class StoreParts {
             () -> state.index().view().revision(),
             System::nanoTime,
             () -> role.leadership().leads() && owns(),
+            quota::takeRejection,
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
   }

@@ -41,6 +41,7 @@ final class Served implements AutoCloseable {
           null,
           new RequestChecks(128, REQUEST_BYTES_MAX, 1),
           0,
+          StoreConfig.QuotaPolicy.ALARM,
           StoreConfig.DEFAULTS.compaction(),
           null);
 

@@ -114,6 +114,7 @@ public final class Options {
         new RequestChecks(
             limits.txnOpsMax(), limits.requestBytesMax(), timing.leaseTtlMin().toSeconds()),
         flags.get(Flag.QUOTA_BACKEND_BYTES).number(),
+        StoreConfig.QuotaPolicy.ALARM,
         new StoreConfig.Compaction(
             retention(),
             flags.get(Flag.COMPACTION_BATCH_LIMIT).count(),

@@ -1,5 +1,6 @@
 package dev.rowan.store.maintenance;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
@@ -8,13 +9,18 @@ import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.apply.WriteCost;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
+import dev.rowan.support.Throttle;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +39,20 @@ public final class Quota {
   /** The size of a lease, as etcd counts it. */
   private static final int LEASE_BYTES = 64;
 
+  /** kube-apiserver compacts only after it has written this key. */
+  private static final ByteString COMPACTOR_KEY = ByteString.copyFromUtf8("compact_rev_key");
+
+  /** The compactor writes a revision in decimal. */
+  private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
+
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
   private static final Logger log = LoggerFactory.getLogger(Quota.class);
 
   private final long configuredBytes;
+  private final boolean raisesAlarm;
+  private final Throttle logged = new Throttle(LOG_INTERVAL);
+  private final AtomicBoolean rejected = new AtomicBoolean();
   private final StoreSize size;
   private final AlarmStore alarms;
   private final Sequencer sequencer;
@@ -45,11 +62,19 @@ public final class Quota {
    * Creates a quota.
    *
    * @param configuredBytes 0 for the default, negative for no limit
+   * @param raisesAlarm false if a full store must recover without an operator. kube-apiserver's
+   *     compactor may then exceed the quota, because it is what makes room
    * @param memberId the member that raises the alarm
    */
   public Quota(
-      long configuredBytes, StoreSize size, AlarmStore alarms, Sequencer sequencer, long memberId) {
+      long configuredBytes,
+      boolean raisesAlarm,
+      StoreSize size,
+      AlarmStore alarms,
+      Sequencer sequencer,
+      long memberId) {
     this.configuredBytes = bytes(configuredBytes);
+    this.raisesAlarm = raisesAlarm;
     this.size = size;
     this.alarms = alarms;
     this.sequencer = sequencer;
@@ -77,7 +102,16 @@ public final class Quota {
   }
 
   public boolean allows(TxnRequest txn) {
-    return allows(WriteCost.of(txn));
+    return allows(WriteCost.of(txn)) || (!raisesAlarm && isOfCompactor(txn));
+  }
+
+  private static boolean isOfCompactor(TxnRequest txn) {
+    if (txn.getSuccessCount() != 1
+        || !txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange)) {
+      return false;
+    }
+    PutRequest put = txn.getSuccess(0).getRequestPut();
+    return put.getKey().equals(COMPACTOR_KEY) && put.getValue().size() <= COMPACTOR_VALUE_BYTES_MAX;
   }
 
   public boolean allowsLease() {
@@ -88,21 +122,51 @@ public final class Quota {
     return cost == 0 || configuredBytes < 0 || size.bytesInUse() + cost < configuredBytes;
   }
 
-  /** Raises the alarm if it isn't raised yet, then rejects the request. */
+  /**
+   * Disarms the NOSPACE alarms of a store that raises none itself. An earlier version or an import
+   * may have left one, which would reject writes indefinitely.
+   */
+  public void disarmUnwanted(Consumer<Command<?>> submit) {
+    if (raisesAlarm) {
+      return;
+    }
+    for (AlarmMember alarm : alarms.committed().all()) {
+      if (alarm.getAlarm() == AlarmType.NOSPACE) {
+        submit.accept(command(AlarmAction.DEACTIVATE, alarm));
+      }
+    }
+  }
+
+  /** Whether a request was rejected without an alarm since the last call. */
+  public boolean takeRejection() {
+    return rejected.getAndSet(false);
+  }
+
+  private static Command.Alarm command(AlarmAction action, AlarmMember alarm) {
+    return new Command.Alarm(
+        AlarmRequest.newBuilder()
+            .setAction(action)
+            .setMemberID(alarm.getMemberID())
+            .setAlarm(alarm.getAlarm())
+            .build());
+  }
+
+  /** Rejects a request that doesn't fit. If the policy has an alarm, that is raised first. */
   public void reject(StreamObserver<?> reply) {
     EtcdException rejection = EtcdError.NO_SPACE.exception();
-    if (alarms.committed().contains(ownAlarm)) {
+    rejected.set(!raisesAlarm);
+    if (!raisesAlarm && logged.passes()) {
+      log.atError()
+          .addKeyValue("bytesInUse", size.bytesInUse())
+          .addKeyValue("quotaBytes", configuredBytes)
+          .log("the database has reached its quota; puts resume after a compaction makes room");
+    }
+    if (!raisesAlarm || alarms.committed().contains(ownAlarm)) {
       reply.onError(rejection);
       return;
     }
-    AlarmRequest raise =
-        AlarmRequest.newBuilder()
-            .setAction(AlarmAction.ACTIVATE)
-            .setMemberID(ownAlarm.getMemberID())
-            .setAlarm(AlarmType.NOSPACE)
-            .build();
     sequencer.submit(
-        new Command.Alarm(raise),
+        command(AlarmAction.ACTIVATE, ownAlarm),
         Caller.INTERNAL,
         Replies.of(
             _ -> {

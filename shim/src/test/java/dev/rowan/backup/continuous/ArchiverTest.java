@@ -168,6 +168,7 @@ final class ArchiverTest extends BackedUpStores {
             null,
             usual.limits(),
             1 << 20,
+            usual.quotaPolicy(),
             usual.compaction(),
             null);
     Machine machine = start("a");

@@ -47,7 +47,7 @@ class QuotaTest {
   }
 
   private Quota bytes(long bytes) {
-    return new Quota(bytes, size, store.state.alarms(), store.sequencer, SmallStore.MEMBER);
+    return new Quota(bytes, true, size, store.state.alarms(), store.sequencer, SmallStore.MEMBER);
   }
 
   private static PutRequest.Builder put(int bytes) {
