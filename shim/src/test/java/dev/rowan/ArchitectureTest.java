@@ -297,7 +297,7 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** But for a quorum's members, whose copies of the store are files. */
+  /** Except for a quorum's members and the replacement of kine, which both work on files. */
   @Test
   void theServerKnowsNoSingleDialect() {
     noClasses()
@@ -310,6 +310,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("StoppedStore")
         .and()
         .haveNameNotMatching("dev\\.rowan\\.quorum\\.SeededMember.*")
+        .and()
+        .resideOutsideOfPackage("dev.rowan.server.start")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
@@ -330,6 +332,7 @@ class ArchitectureTest {
         .that()
         .resideOutsideOfPackages(
             "dev.rowan.server",
+            "dev.rowan.server.start",
             "dev.rowan.store",
             "dev.rowan.store.apply",
             "dev.rowan.store.commit",
@@ -422,6 +425,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("CatchUp")
         .and()
         .doNotHaveSimpleName("KineImport")
+        .and()
+        .doNotHaveSimpleName("KineFile")
         .and()
         .doNotHaveSimpleName("Download")
         .and()

@@ -11,9 +11,15 @@ package dev.rowan.dialects;
  * @param clusterId drawn when the store is created; never 0
  */
 public record Head(long position, long revision, long compactRevision, long token, long clusterId) {
+  /** The position of a new, empty store. */
+  public static final long FRESH_POSITION = 1;
+
+  /** The position of a store that a restore or an import has filled, until it is first served. */
+  public static final long FILLED_POSITION = 2;
+
   /** Whether nothing was ever appended. */
   public boolean isFresh() {
-    return position == 1;
+    return position == FRESH_POSITION;
   }
 
   /** Whether a batch builds on this head. */

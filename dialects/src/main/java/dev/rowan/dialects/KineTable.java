@@ -3,6 +3,7 @@ package dev.rowan.dialects;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.sql.KineQueries;
+import dev.rowan.dialects.sql.Rendered;
 import dev.rowan.dialects.sql.Sql;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -45,10 +46,10 @@ public final class KineTable implements AutoCloseable {
   private static final String SNAPSHOT =
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
-  /** Rows of one query. The largest have 1.5 MB. */
+  /** Rows of one query. The largest have 2 MB. */
   private static final int FETCH_ROWS = 100;
 
-  private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8("compact_rev_key");
+  private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
   private static final ByteString APISERVERS_KEY =
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
@@ -142,7 +143,8 @@ public final class KineTable implements AutoCloseable {
     try {
       begin.run();
       KineQueries queries = new KineQueries(sql);
-      return new KineTable(connection, queries, name, errors, queries.newestId(connection));
+      return new KineTable(
+          connection, queries, name, errors, sql.number(connection, Rendered.KINE_NEWEST_ID));
     } catch (SQLException e) {
       close(connection);
       throw errors.translate(e, "reading kine's table in " + name);
@@ -152,6 +154,15 @@ public final class KineTable implements AutoCloseable {
   /** The newest revision; 0 if the table is empty. */
   public long revision() {
     return revision;
+  }
+
+  /** Counts the live keys. */
+  public long countKeys() throws LogException {
+    try {
+      return queries.liveKeys(connection);
+    } catch (SQLException e) {
+      throw errors.translate(e, "reading kine's table in " + name);
+    }
   }
 
   /** Passes every live key to a visitor, in the order of revisions. */

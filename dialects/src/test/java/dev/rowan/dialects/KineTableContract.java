@@ -80,7 +80,8 @@ public abstract class KineTableContract {
 
     try (KineTable kine = endpoint().openKine()) {
       assertThat(kine.revision()).isEqualTo(8);
-      assertThat(endpoint().kineRevision()).as("of the newest put").isEqualTo(7);
+      assertThat(endpoint().findKine()).isEqualTo(new KineSummary(8, 7));
+      assertThat(kine.countKeys()).isEqualTo(3);
       // The open snapshot doesn't contain this row.
       change(9, "/d", 1, 0, 0, 0);
       kine.rows(rows::add);
@@ -115,7 +116,51 @@ public abstract class KineTableContract {
     try (KineTable kine = endpoint().openKine()) {
       assertThat(kine.revision()).isZero();
     }
-    assertThat(endpoint().kineRevision()).isZero();
+    assertThat(endpoint().findKine()).isEqualTo(new KineSummary(0, 0));
+  }
+
+  @Test
+  void keysThatKineCreatesItselfAreNotPutsOfClients() throws Exception {
+    execute(table());
+    change(1, "compact_rev_key", 1, 0, 0, 0);
+    change(2, "/registry/health", 1, 0, 0, 0);
+
+    assertThat(endpoint().findKine()).isEqualTo(new KineSummary(2, 0));
+  }
+
+  @Test
+  void storeIsFoundOnceItHasBeenWrittenTo() throws Exception {
+    Endpoint endpoint = endpoint();
+    assertThat(endpoint.findStore(List.of())).isNull();
+    var wanted = new MetaRow("wanted", ByteString.copyFromUtf8("id"), ByteString.copyFromUtf8("1"));
+    Head head;
+
+    try (RevisionLog log = endpoint.open(false)) {
+      assertThat(endpoint.findStore(List.of())).isNull();
+      try (Filling filling = log.fill()) {
+        LogRow deletion =
+            new LogRow(RowId.first(5), ByteString.copyFromUtf8("/b"), ByteString.EMPTY, 0, 0, 0);
+        filling.add(
+            List.of(
+                live(2, "/a", 2, 1, 0), live(3, "/b", 3, 1, 0), live(4, "/a", 2, 2, 0), deletion),
+            List.of(wanted, new MetaRow("other", wanted.id(), wanted.blob())));
+        head = filling.finish(5, 2, 2);
+      }
+    }
+
+    assertThat(endpoint.findStore(List.of("wanted")))
+        .isEqualTo(
+            new StoreSummary(
+                2,
+                5,
+                2,
+                head.token(),
+                endpoint instanceof Endpoint.Sqlite ? head.clusterId() : 0,
+                ByteString.copyFromUtf8("/a"),
+                false,
+                List.of(wanted)));
+    assertThat(endpoint.countKeys()).isEqualTo(1);
+    assertThat(endpoint.findKine()).isNull();
   }
 
   @Test
@@ -125,7 +170,7 @@ public abstract class KineTableContract {
     assertThatThrownBy(() -> endpoint().openKine())
         .isInstanceOf(LogException.class)
         .hasMessageContaining("kine");
-    assertThat(endpoint().kineRevision()).isZero();
+    assertThat(endpoint().findKine()).isNull();
   }
 
   /** Opening for reading creates nothing. */

@@ -72,7 +72,7 @@ public sealed interface Invocation {
   record KineImportJob(Endpoint from, Endpoint to) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
-      return KineImport.read(from, to, progress).text("imported");
+      return KineImport.read(from, to, progress).text("imported") + KineImport.BACKUPS + "\n";
     }
   }
 

@@ -1,8 +1,6 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.Version;
-import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
 import dev.rowan.server.config.Arguments;
@@ -13,8 +11,7 @@ import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.GoDuration;
 import dev.rowan.server.config.KineFlags;
 import dev.rowan.server.config.UsageException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -39,6 +36,9 @@ final class KineOptions {
   private static final Set<String> WITHOUT_VARIABLE = Set.of("help", "version");
 
   private static final Set<String> REFUSED = Set.of("identity-provider");
+
+  /** The largest request that kube-apiserver accepts. kine takes more than etcd's 1.5 MiB. */
+  private static final int REQUEST_BYTES_MAX = 3 << 20;
 
   private static final String HELP =
       """
@@ -88,6 +88,9 @@ final class KineOptions {
 
   /** The server's flags that result, by name. */
   private final Map<String, FlagValue> translated = new HashMap<>();
+
+  /** The names of the SQLite options that were removed from the endpoint. */
+  private final List<String> ignoredOptions = new ArrayList<>();
 
   private KineOptions(Arguments given) {
     this.given = given;
@@ -163,7 +166,13 @@ final class KineOptions {
     log();
     compact();
     store(env);
+    limitRequests(env);
     Flags flags = Flags.read(translated, env);
+    for (String option : ignoredOptions) {
+      flags.note(
+          "the endpoint's option " + option + " has no effect in Rowan",
+          value("endpoint", FlagType.ANY, ""));
+    }
     for (String name : given.flags().keySet()) {
       if (KineFlags.WITHOUT_MEANING.contains(name)) {
         flags.hasNoEffect(value(name, FlagType.ANY, ""));
@@ -188,25 +197,7 @@ final class KineOptions {
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
             : KineEndpoint.of(endpoint.text(), config.endpoint());
-    // A quorum rejects kine's file by itself.
-    return config.quorum() == null
-        ? new Invocation.Serve(config.inPlaceOf(kine, store(config.endpoint())), notes)
-        : server;
-  }
-
-  /** A SQLite file holds either kine's data or Rowan's, which is then beside it. */
-  private static Endpoint store(Endpoint endpoint) throws UsageException {
-    if (!(endpoint instanceof Endpoint.Sqlite(Path file))) {
-      return endpoint;
-    }
-    Path beside = Predecessor.beside(file);
-    try {
-      return Files.exists(beside) || endpoint.kineRevision() > 0
-          ? new Endpoint.Sqlite(beside)
-          : endpoint;
-    } catch (LogException e) {
-      throw new UsageException("--endpoint: " + Predecessor.explain(e, file));
-    }
+    return new Invocation.Serve(config.inPlaceOf(kine), notes);
   }
 
   /** A flag of kine's, or its default. */
@@ -289,7 +280,9 @@ final class KineOptions {
   }
 
   private void store(Map<String, String> env) {
-    String endpoint = KineEndpoint.complete(text("endpoint"));
+    String endpoint =
+        KineEndpoint.withoutUnsupported(
+            KineEndpoint.complete(text("endpoint")), ignoredOptions::add);
     if (!NO_ENDPOINT.contains(endpoint)) {
       put(Flag.ENDPOINT, "endpoint", endpoint);
     } else if (PLACES.stream().noneMatch(place -> isPlace(place, env.getOrDefault(place, "")))) {
@@ -299,6 +292,15 @@ final class KineOptions {
     String host = env.getOrDefault("HOSTNAME", "");
     if (!host.isEmpty() && !env.containsKey("ETCD_NAME")) {
       translated.put(Flag.NAME.key(), Flag.NAME.value(host, "HOSTNAME"));
+    }
+  }
+
+  private void limitRequests(Map<String, String> env) {
+    if (env.getOrDefault("ETCD_MAX_REQUEST_BYTES", "").isEmpty()) {
+      put(
+          Flag.MAX_REQUEST_BYTES,
+          Flag.MAX_REQUEST_BYTES.key(),
+          Integer.toString(REQUEST_BYTES_MAX));
     }
   }
 

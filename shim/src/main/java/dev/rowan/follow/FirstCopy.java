@@ -5,6 +5,7 @@ import dev.rowan.backup.snapshot.CommandException.Unverified;
 import dev.rowan.backup.transfer.Imported;
 import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -36,9 +37,6 @@ public final class FirstCopy implements AutoCloseable {
 
   /** Time between two log lines about the progress, or about a source that doesn't answer. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
-
-  /** The position of a log without data. A copy adds one. */
-  private static final long FRESH_POSITION = 1;
 
   private final List<URI> urls;
   private final Source.Connector connector;
@@ -181,7 +179,7 @@ public final class FirstCopy implements AutoCloseable {
     try (RevisionLog opened = target.open(false)) {
       boolean uncommitted =
           failure.getCause() instanceof LogException && !(failure instanceof Unverified);
-      return opened.head().position() > (uncommitted ? FRESH_POSITION : FRESH_POSITION + 1);
+      return opened.head().position() > (uncommitted ? Head.FRESH_POSITION : Head.FILLED_POSITION);
     }
   }
 

@@ -66,7 +66,7 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
 
   /** Whether a store has had one batch only, as after a restore. */
   public static boolean isJustFilled(Head head) {
-    return head.position() == 2;
+    return head.position() == Head.FILLED_POSITION;
   }
 
   /** Makes a single server's store the first state of its member. Changes no other file. */

@@ -1,9 +1,6 @@
 package dev.rowan.server;
 
-import dev.rowan.api.http.StartPages;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.follow.FirstCopy;
 import dev.rowan.follow.FollowConfig;
 import dev.rowan.follow.Follower;
@@ -32,7 +29,7 @@ final class FollowMode implements Mode {
   }
 
   @Override
-  public Store open(Opening opening) throws LogException, StartException {
+  public Store open(Opening opening) throws StartException {
     try (var first = new FirstCopy(source, config.store().quota(), opening.stopAsked())) {
       opening
           .host()
@@ -40,7 +37,7 @@ final class FollowMode implements Mode {
           .register()
           .gauge(
               "The part of the first copy that is done.", first::done, "rowan_follow_copy_ratio");
-      Store store = database.open(opening, endpoint -> copy(first, endpoint, opening));
+      Store store = database.open(opening, first::attempt);
       try {
         Duration timeout = config.timing().requestTimeout();
         follower = Follower.of(store, source, config.endpoint(), first, timeout, opening.host());
@@ -49,15 +46,6 @@ final class FollowMode implements Mode {
         store.close();
         throw e;
       }
-    }
-  }
-
-  /** Waits for a source that doesn't answer, as for a database. */
-  private static void copy(FirstCopy first, Endpoint endpoint, Opening opening)
-      throws LogException, StartException {
-    opening.pages().reached(StartPages.Stage.COPYING);
-    while (!first.attempt(endpoint)) {
-      DatabaseMode.pause(opening, "source");
     }
   }
 

@@ -2,7 +2,6 @@ package dev.rowan.server;
 
 import dev.rowan.api.access.SurvivorGate;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.dialects.LogException;
 import dev.rowan.follow.TakeoverService;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.store.Store;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 interface Mode {
   /** Opens the store, which is not started yet. May wait for a database or for other members. */
-  Store open(Opening opening) throws LogException, StartException;
+  Store open(Opening opening) throws StartException;
 
   /** Starts the mode's own work, after the store has started. The parts close before the store. */
   default void start(Parts parts) {}

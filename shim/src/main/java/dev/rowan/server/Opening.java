@@ -2,19 +2,17 @@ package dev.rowan.server;
 
 import dev.rowan.api.http.StartPages;
 import dev.rowan.api.http.StartPages.Stage;
-import dev.rowan.backup.transfer.NewerSource;
-import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.server.config.Flag;
+import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.start.Startup;
 import dev.rowan.store.Cluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.FollowRows;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The start of a server, as its {@link Mode} sees it.
@@ -25,14 +23,18 @@ import java.util.concurrent.CompletableFuture;
 record Opening(
     ServerConfig config, Host host, StartPages pages, CompletableFuture<Void> stopAsked) {
   /**
+   * @param member null unless the server is a member of a quorum
+   */
+  Startup startup(@Nullable QuorumConfig member) {
+    return new Startup(config, member, pages, stopAsked);
+  }
+
+  /**
    * Reads an open log, and closes it if that fails. A request to stop aborts the read.
    *
-   * @param folders hold parts of the store besides its database
    * @return a store that is not started yet
-   * @throws StartException if the store is an old copy of an etcd's or a kine's data
    */
-  Store read(RevisionLog opened, Cluster cluster, List<Path> folders)
-      throws LogException, StartException {
+  Store read(RevisionLog opened, Cluster cluster) throws LogException {
     pages.reached(Stage.LOADING);
     var loading = new CompletableFuture<Void>();
     var _ =
@@ -49,31 +51,14 @@ record Opening(
       loading.complete(null);
     }
     try {
-      if (config.follow() == null) {
-        checkOwner(store, opened);
-      }
-      if (!config.isOn(Flag.IGNORE_NEWER_SOURCE)) {
-        if (!config.isOn(Flag.BEGIN_EMPTY)) {
-          NewerSource.checkNotRestored(store.origin(), config.endpoint(), folders);
-        }
-        NewerSource.check(
-            store.origin(), store.head(), config.endpoint(), config.kine().endpoint(), folders);
+      if (config.follow() == null && FollowRows.owns(store.replica().ownership())) {
+        // A first copy or a switch may have been interrupted.
+        opened.markFollower(false);
       }
       return store;
-    } catch (LogException | StartException | RuntimeException e) {
+    } catch (LogException | RuntimeException e) {
       store.close();
       throw e;
     }
-  }
-
-  private void checkOwner(Store store, RevisionLog opened) throws LogException, StartException {
-    if (!FollowRows.owns(store.replica().ownership())) {
-      throw new StartException(
-          config.endpoint()
-              + " follows another store, or is frozen. Start Rowan with --follow. Only rowan switch"
-              + " makes it the owner");
-    }
-    // A first copy or a switch may have ended halfway.
-    opened.markFollower(false);
   }
 }

@@ -2,8 +2,6 @@ package dev.rowan.server;
 
 import dev.rowan.api.access.SurvivorGate;
 import dev.rowan.api.http.StartPages;
-import dev.rowan.backup.transfer.EtcdRestore;
-import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -11,7 +9,6 @@ import dev.rowan.quorum.Quorum;
 import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.members.QuorumMembers;
-import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
@@ -46,32 +43,22 @@ final class QuorumMode implements Mode {
   }
 
   @Override
-  public Store open(Opening opening) throws LogException, StartException {
-    Quorum quorum = join(opening);
-    quorum.whenEnded(removed, opening.host().failed());
-    cluster = new QuorumCluster(quorum, clientUrls, config.timing().requestTimeout());
-    return opening.read(quorum.log(), cluster, List.of(member.folder()));
+  public Store open(Opening opening) throws StartException {
+    // The options reject a quorum over anything but a file.
+    return opening.startup(member).run(store -> join(opening, (Endpoint.Sqlite) store), null);
   }
 
-  private Quorum join(Opening opening) throws LogException, StartException {
-    // The options reject a quorum over anything but a file.
-    var endpoint = (Endpoint.Sqlite) config.endpoint();
-    boolean findsData = !config.isOn(Flag.BEGIN_EMPTY);
-    if (findsData) {
-      EtcdRestore.complete(endpoint, member);
-    }
+  private Store join(Opening opening, Endpoint.Sqlite store) throws LogException, StartException {
     opening.pages().reached(StartPages.Stage.MEMBERS);
+    Quorum quorum;
     try {
-      if (findsData) {
-        Predecessor.check(member, endpoint);
-      }
-      return Quorum.open(member, endpoint.file(), opening.stopAsked());
+      quorum = Quorum.open(member, store.file(), opening.stopAsked());
     } catch (LogException.Corrupt e) {
-      Predecessor.checkNotKines(endpoint, e);
-      throw Predecessor.explain(Quorum.damaged(member, e), member, endpoint);
-    } catch (StartException e) {
-      throw Predecessor.explain(e, member, endpoint);
+      throw Quorum.damaged(member, e);
     }
+    quorum.whenEnded(removed, opening.host().failed());
+    cluster = new QuorumCluster(quorum, clientUrls, config.timing().requestTimeout());
+    return opening.read(quorum.log(), cluster);
   }
 
   private QuorumMembers members() {

@@ -14,10 +14,8 @@ import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.continuous.Backups;
 import dev.rowan.backup.continuous.MissingBackup;
-import dev.rowan.backup.transfer.Predecessor;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
-import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.follow.FollowConfig;
 import dev.rowan.net.grpc.CallTracers;
@@ -27,8 +25,10 @@ import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.net.grpc.PortConfig;
 import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.server.config.DeferredQuorum;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.start.Startup;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -129,7 +129,7 @@ public final class Server implements AutoCloseable {
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
     Host host = new Host(storeThreads, MemoryBudget.ofHeap(), metrics, loops::current, failed);
     Mode mode = mode(config);
-    Store store = parts.add(load(mode, new Opening(config, host, starting, stopAsked)));
+    Store store = parts.add(mode.open(new Opening(config, host, starting, stopAsked)));
     store.start();
     mode.start(parts);
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
@@ -187,27 +187,17 @@ public final class Server implements AutoCloseable {
     var _ = port.serve(addresses.metrics(), monitors);
   }
 
-  private Mode mode(ServerConfig config) {
+  private Mode mode(ServerConfig config) throws StartException {
+    DeferredQuorum deferred = config.deferredQuorum();
+    QuorumConfig quorum =
+        deferred == null ? config.quorum() : deferred.read(Startup.restoredMembers(config));
     FollowConfig source = config.follow();
     if (source != null) {
       return new FollowMode(config, source, () -> advertised(config));
     }
-    QuorumConfig quorum = config.quorum();
     return quorum == null
         ? new DatabaseMode(config, () -> advertised(config))
         : new QuorumMode(config, quorum, () -> advertised(config), () -> removed.complete(null));
-  }
-
-  private static Store load(Mode mode, Opening opening) throws StartException {
-    try {
-      return mode.open(opening);
-    } catch (LogException e) {
-      String message =
-          opening.config().endpoint() instanceof Endpoint.Sqlite(Path file)
-              ? Predecessor.explain(e, file)
-              : String.valueOf(e.getMessage());
-      throw new StartException(message, e);
-    }
   }
 
   /** Warns if a file would fill its volume before the quota raises the alarm. */

@@ -59,21 +59,47 @@ class KineOptionsTest {
             served(
                     "--endpoint=sqlite://./db/state.db --listen-client-urls=http://0.0.0.0:2379"
                         + " --listen-metrics-urls=http://0.0.0.0:8080 --log-format=console"
-                        + " --watch-progress-notify-interval=5s")
-                .inPlaceOf(file, file));
+                        + " --watch-progress-notify-interval=5s --max-request-bytes=3145728")
+                .inPlaceOf(file));
   }
 
-  /** Also after kine's file was deleted. */
   @Test
-  void theStoreBesideKinesFileIsFoundAgain(@TempDir Path folder) throws Exception {
-    Path file = folder.resolve("state.db");
+  void parsingOpensNoDatabase(@TempDir Path folder) throws Exception {
+    Path file = Files.writeString(folder.resolve("state.db"), "not a database");
+
     assertThat(config("--endpoint=sqlite://" + file).endpoint())
         .isEqualTo(new Endpoint.Sqlite(file));
+  }
 
-    Path store = Files.createFile(folder.resolve("state.db.rowan"));
+  @Test
+  void variableOverridesTheRequestLimit() throws UsageException {
+    assertThat(config("", Map.of("ETCD_MAX_REQUEST_BYTES", "9")).limits().requestBytesMax())
+        .isEqualTo(9);
+  }
 
-    assertThat(config("--endpoint=sqlite://" + file).endpoint())
-        .isEqualTo(new Endpoint.Sqlite(store));
+  @ParameterizedTest
+  @CsvSource({
+    "more=rwc, more",
+    "_journal=DELETE, _journal",
+    "_fk, _fk",
+    "_auth_pass=%secret, _auth_pass"
+  })
+  void unsupportedSqliteOptionIsIgnoredWithAWarning(String option, String name)
+      throws UsageException {
+    var serve =
+        (Invocation.Serve) parse("--endpoint=sqlite:///s.db?" + option + "&cache=shared", Map.of());
+
+    assertThat(serve.config().endpoint()).hasToString("/s.db");
+    assertThat(serve.notes())
+        .extracting(Flags.Note::message)
+        .contains("the endpoint's option " + name + " has no effect in Rowan")
+        .noneMatch(message -> message.contains("cache") || message.contains("secret"));
+  }
+
+  @Test
+  void inMemoryDatabaseIsRefused() {
+    assertThatThrownBy(() -> config("--endpoint=sqlite:///s.db?mode=memory"))
+        .hasMessageContaining("mode=memory is not supported");
   }
 
   /** The start decides between them: Rowan 0.1 began its store in the first. */

@@ -1,16 +1,18 @@
 package dev.rowan.dialects.endpoint;
 
+import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.TextFile;
 import dev.rowan.dialects.mysql.MysqlDatabase;
 import dev.rowan.dialects.postgres.PostgresDatabase;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.sqlite.ExistingFile;
-import dev.rowan.dialects.sqlite.SqliteKine;
+import dev.rowan.dialects.sqlite.ReadOnlyFile;
 import dev.rowan.dialects.sqlite.SqliteLog;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,9 +85,8 @@ public sealed interface Endpoint {
       case "mysql", "mariadb", "jdbc:mysql", "jdbc:mariadb" -> MysqlUrl.parse(rest, options);
       case "litestream" ->
           throw new IllegalArgumentException(
-              "the endpoint's scheme litestream:// is not supported: Litestream would copy only"
-                  + " kine's file. Use sqlite://, and name Rowan's file in Litestream's"
-                  + " configuration: it is called like kine's, with .rowan at the end");
+              "the endpoint's scheme litestream:// is not supported: use sqlite://, and run"
+                  + " Litestream as a separate process for the same file");
       default ->
           throw new IllegalArgumentException(
               "the endpoint's scheme "
@@ -122,8 +123,18 @@ public sealed interface Endpoint {
   /** Opens kine's table in this database. */
   KineTable openKine() throws LogException;
 
-  /** The revision of kine's newest put in this database; 0 if there is nothing of kine's. */
-  long kineRevision() throws LogException;
+  /**
+   * Looks for a store that has been written to. Takes no lock, and creates nothing.
+   *
+   * @param buckets whose meta rows the summary contains
+   */
+  @Nullable StoreSummary findStore(List<String> buckets) throws LogException;
+
+  /** Looks for kine's table in this database, and creates nothing. */
+  @Nullable KineSummary findKine() throws LogException;
+
+  /** Counts the live keys of a store that {@link #findStore} found. Reads the whole log. */
+  long countKeys() throws LogException;
 
   /** The folder for temporary files as large as the store: next to it if it is a file. */
   Path spoolFolder();
@@ -146,12 +157,22 @@ public sealed interface Endpoint {
 
     @Override
     public KineTable openKine() throws LogException {
-      return SqliteKine.open(file);
+      return ReadOnlyFile.openKine(file);
     }
 
     @Override
-    public long kineRevision() throws LogException {
-      return SqliteKine.revision(file);
+    public @Nullable StoreSummary findStore(List<String> buckets) throws LogException {
+      return ReadOnlyFile.findStore(file, buckets);
+    }
+
+    @Override
+    public @Nullable KineSummary findKine() throws LogException {
+      return ReadOnlyFile.findKine(file);
+    }
+
+    @Override
+    public long countKeys() throws LogException {
+      return ReadOnlyFile.countKeys(file);
     }
 
     @Override
@@ -188,9 +209,14 @@ public sealed interface Endpoint {
       }
     }
 
-    /** Whether there is a store that was written to. Creates nothing. */
-    default boolean isFilled() throws LogException {
-      return store().server().isFilled();
+    @Override
+    default @Nullable StoreSummary findStore(List<String> buckets) throws LogException {
+      return store().server().findStore(buckets);
+    }
+
+    @Override
+    default long countKeys() throws LogException {
+      return store().server().countKeys();
     }
 
     /** Rejects if another program has a name that a store with a history needs. Creates nothing. */
@@ -226,8 +252,8 @@ public sealed interface Endpoint {
     }
 
     @Override
-    default long kineRevision() throws LogException {
-      return server().kineRevision();
+    default @Nullable KineSummary findKine() throws LogException {
+      return server().findKine();
     }
 
     @Override

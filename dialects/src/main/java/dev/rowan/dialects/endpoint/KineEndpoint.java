@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -43,8 +44,20 @@ public final class KineEndpoint {
 
   /** The same, with the process's variables. */
   public static Endpoint parse(String endpoint, Path dataDir, Map<String, String> env) {
-    String complete = complete(endpoint);
+    // A command only reads the file, so none of SQLite's options applies.
+    String complete = withoutUnsupported(complete(endpoint), _ -> {});
     return of(complete, Endpoint.parse(complete, dataDir, OPTIONS, env));
+  }
+
+  /**
+   * Removes the options of a SQLite endpoint that kine accepts and Rowan doesn't.
+   *
+   * @param removed receives their names
+   */
+  public static String withoutUnsupported(String endpoint, Consumer<String> removed) {
+    return endpoint.startsWith("sqlite://")
+        ? SqliteUrl.withoutUnsupported(endpoint, removed)
+        : endpoint;
   }
 
   /** Adds kine's default user, password and host to an endpoint that is only a scheme. */

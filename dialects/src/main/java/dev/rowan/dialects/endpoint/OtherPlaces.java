@@ -2,6 +2,7 @@ package dev.rowan.dialects.endpoint;
 
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Outages;
+import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.postgres.PostgresStore;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -72,8 +73,9 @@ public final class OtherPlaces {
                         .formatted(place.without(), place.endpoint(), named));
       } else if (other != null && !other.equals(store)) {
         String message =
-            "%s has a store, and without %s the endpoint leads to another one at %s. Name the right host, port, database, user and search_path in the endpoint"
-                .formatted(found, place.without(), place.endpoint());
+            "%s has a store, and without %s the endpoint leads to another one at %s. The first has %s, and the second %s. Name the right host, port, database, user and search_path in the endpoint"
+                .formatted(
+                    found, place.without(), place.endpoint(), size(found), size(place.endpoint()));
         throw new LogException.Unavailable(message, new SQLException(message));
       }
     }
@@ -81,6 +83,12 @@ public final class OtherPlaces {
       throw failure;
     }
     return store != null || unknown.isEmpty() ? found : named.warning(unknown.getLast());
+  }
+
+  private static String size(Endpoint.Postgres store) throws LogException {
+    StoreSummary summary = store.server().findStore(List.of());
+    return "%d keys at revision %d"
+        .formatted(store.server().countKeys(), summary == null ? 1 : summary.revision());
   }
 
   /** Returns null if there is no store, or if Rowan can't know and adds a warning. */

@@ -1,9 +1,11 @@
 package dev.rowan.dialects.endpoint;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** The rest of a {@code sqlite://} endpoint: a path, and options that kine accepts. */
@@ -60,10 +62,38 @@ final class SqliteUrl {
     return new Endpoint.Sqlite(Path.of(Query.decode(path)));
   }
 
-  private static void check(String name, String value) {
+  /**
+   * Removes the options that Rowan would reject. An option that makes the file temporary or
+   * read-only stays, because ignoring it would change where the data is written.
+   *
+   * @param removed receives their names
+   */
+  static String withoutUnsupported(String url, Consumer<String> removed) {
+    int question = url.indexOf('?');
+    if (question < 0) {
+      return url;
+    }
+    List<String> kept = new ArrayList<>();
+    for (String option :
+        SWITCHES.matcher(url.substring(question + 1)).replaceAll("").split("&", -1)) {
+      String[] parts = option.split("=", 2);
+      if (parts.length == 2 && (parts[0].equals("mode") || isSupported(parts[0], parts[1]))) {
+        kept.add(option);
+      } else if (!option.isEmpty()) {
+        removed.accept(parts[0]);
+      }
+    }
+    return url.substring(0, question + 1) + String.join("&", kept);
+  }
+
+  private static boolean isSupported(String name, String value) {
     List<String> served = SERVED.get(name);
-    boolean harmless = served == null || served.stream().anyMatch(value::equalsIgnoreCase);
-    if (!HARMLESS.contains(name) || !harmless) {
+    return HARMLESS.contains(name)
+        && (served == null || served.stream().anyMatch(value::equalsIgnoreCase));
+  }
+
+  private static void check(String name, String value) {
+    if (!isSupported(name, value)) {
       throw new IllegalArgumentException(
           "the sqlite endpoint's option " + name + "=" + value + " is not supported");
     }

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record PostgresStore(String server, String database, String schema) {
   /** Returns null if the database has no store that was written to. Creates nothing. */
   public static @Nullable PostgresStore in(PostgresDatabase database) throws LogException {
-    if (!database.isFilled()) {
+    if (database.findStore(List.of()) == null) {
       return null;
     }
     try (Connection connection = database.openingSource().getConnection();

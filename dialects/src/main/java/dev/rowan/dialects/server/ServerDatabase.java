@@ -1,18 +1,22 @@
 package dev.rowan.dialects.server;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.sql.Rendered;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.FlywayException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -318,17 +322,32 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Whether the database holds a store that was written to. Creates nothing. */
-  public final boolean isFilled() throws LogException {
+  /**
+   * Looks for a store that has been written to, and creates nothing.
+   *
+   * @param buckets whose meta rows the summary contains
+   */
+  public final @Nullable StoreSummary findStore(List<String> buckets) throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
       return Ownership.version(this, connection) > 0
-          && sql().number(connection, Rendered.NEWEST_POSITION) > 1;
+          ? StoreSummary.read(connection, sql(), buckets, 0, false)
+          : null;
     } catch (SQLException e) {
       if (isNothingThere(e)) {
-        return false;
+        return null;
       }
       throw errors.translate(e, "looking for a store in " + name);
+    }
+  }
+
+  /** Counts the live keys of a store that exists. Reads the whole log. */
+  public final long countKeys() throws LogException {
+    try (Connection connection = source().getConnection()) {
+      findTables(connection);
+      return sql().number(connection, Rendered.COUNT_KEYS);
+    } catch (SQLException e) {
+      throw errors.translate(e, "counting the keys in " + name);
     }
   }
 
@@ -338,28 +357,26 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * The revision of the newest put in kine's table; 0 if there is no such table, or nothing in it.
-   * Each kine puts a key of its own at its first start. Deletions don't count: leases go on
-   * expiring in a kine that nobody uses.
+   * Looks for kine's table.
    *
    * @throws LogException.Unavailable also if this user may not read the table
    */
-  public final long kineRevision() throws LogException {
+  public final @Nullable KineSummary findKine() throws LogException {
     try {
-      return kineRevision(kineSource().getConnection());
+      return readKine(kineSource().getConnection());
     } catch (SQLException e) {
       if (isNothingThere(e)) {
-        return 0;
+        return null;
       }
       throw errors.translate(e, "looking for kine's table in " + name);
     }
   }
 
-  private long kineRevision(Connection connection) throws SQLException, LogException {
+  private KineSummary readKine(Connection connection) throws SQLException, LogException {
     try {
       connection.setAutoCommit(false);
       beginKine(connection);
-      return kineSql().number(connection, Rendered.KINE_NEWEST_PUT);
+      return KineSummary.read(connection, kineSql());
     } catch (SQLException e) {
       if (errors.isNotPermitted(e)) {
         // The kine that wrote the table may have had another user.

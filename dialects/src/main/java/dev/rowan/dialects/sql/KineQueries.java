@@ -24,6 +24,12 @@ public final class KineQueries {
   private static final Field<Long> DELETED = column("deleted");
   private static final Field<String> NAME = column("name").coerce(String.class);
 
+  /** The row in which kine keeps its compact revision. It is not a key. */
+  public static final String COMPACT_KEY = "compact_rev_key";
+
+  /** The key that kine creates at its first start. Kubernetes reads it, but never writes it. */
+  public static final String HEALTH_KEY = "/registry/health";
+
   private final Queries queries;
 
   public KineQueries(Sql sql) {
@@ -36,12 +42,16 @@ public final class KineQueries {
 
   /** With MAX, MySQL would read the whole table. */
   static Query newestPut() {
-    return select(ID).from(KINE).where(DELETED.eq(inline(0L))).orderBy(ID.desc()).limit(inline(1));
+    return select(ID)
+        .from(KINE)
+        .where(DELETED.eq(inline(0L)))
+        .and(NAME.notIn(inline(COMPACT_KEY), inline(HEALTH_KEY)))
+        .orderBy(ID.desc())
+        .limit(inline(1));
   }
 
-  /** The greatest id; 0 if the table is empty. */
-  public long newestId(Connection connection) throws SQLException {
-    return queries.number(connection, select(max(ID)).from(KINE));
+  static Query newestId() {
+    return select(max(ID)).from(KINE);
   }
 
   /** Passes the id of each key's newest row, in any order. The database sorts no values for it. */
@@ -52,6 +62,18 @@ public final class KineQueries {
   /** Counts the ids of {@link #newestIds}. */
   public long keys(Connection connection) throws SQLException {
     return queries.number(connection, selectCount().from(newestOfEach().asTable("newest")));
+  }
+
+  /** Counts the keys that aren't deleted. */
+  public long liveKeys(Connection connection) throws SQLException {
+    Table<?> newest = newestOfEach().asTable("newest");
+    return queries.number(
+        connection,
+        selectCount()
+            .from(newest)
+            .join(KINE)
+            .on(ID.eq(newest.field("id", Long.class)))
+            .where(DELETED.eq(inline(0L)).and(NAME.ne(inline(COMPACT_KEY)))));
   }
 
   private static Select<?> newestOfEach() {

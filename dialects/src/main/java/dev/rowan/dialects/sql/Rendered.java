@@ -32,6 +32,15 @@ public enum Rendered {
   /** Selects rows with the lengths of their values. A list of ids replaces the only parameter. */
   BARE_ROWS,
 
+  /** Selects position, revision, compact revision and token of the newest head. */
+  NEWEST_HEAD,
+  /** Selects the key of the oldest row. */
+  FIRST_KEY,
+  /** Selects the meta rows of one bucket that aren't removed. */
+  META_IN_BUCKET,
+  /** Counts the keys that aren't deleted. Reads the whole log. */
+  COUNT_KEYS,
+
   /** Selects the greatest position of a server's heads. */
   NEWEST_POSITION,
   /** Deletes a server's heads after one position and up to another. */
@@ -71,7 +80,9 @@ public enum Rendered {
   /** Lets the history begin again at the compact revision. */
   RESTART_HISTORY,
 
-  /** Selects the id of the newest put in kine's table. */
+  /** Selects the greatest id of kine's table. */
+  KINE_NEWEST_ID,
+  /** Selects the id of the newest put by a client in kine's table. */
   KINE_NEWEST_PUT;
 
   /** Rows of one query without values. */

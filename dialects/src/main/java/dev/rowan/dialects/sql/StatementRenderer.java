@@ -122,6 +122,22 @@ public final class StatementRenderer {
               .limit(inline(Rendered.LOAD_ROWS));
       case BARE_ROWS -> rows(Queries.bytesOrZero(LOG.VALUE)).where(LOG.ID.in(number()));
 
+      case NEWEST_HEAD ->
+          select(HEAD.POSITION, HEAD.REVISION, HEAD.COMPACT_REVISION, HEAD.TOKEN)
+              .from(HEAD)
+              .orderBy(HEAD.POSITION.desc())
+              .limit(inline(1));
+      case FIRST_KEY -> select(LOG.KEY).from(LOG).orderBy(LOG.ID).limit(inline(1));
+      case META_IN_BUCKET -> meta().where(META.BUCKET.eq(val("")).and(liveMeta()));
+      case COUNT_KEYS -> {
+        Table<?> newest = select(max(LOG.ID).as("id")).from(LOG).groupBy(LOG.KEY).asTable("newest");
+        yield selectCount()
+            .from(newest)
+            .join(LOG)
+            .on(LOG.ID.eq(newest.field("id", Long.class)))
+            .where(LOG.VERSION.gt(inline(0L)));
+      }
+
       case NEWEST_POSITION -> select(max(HEAD.POSITION)).from(HEAD);
       case DELETE_HEADS -> deleteFrom(HEAD).where(between(HEAD.POSITION));
       case SCHEMA_VERSION -> select(STORE.SCHEMA_VERSION).from(STORE);
@@ -205,6 +221,7 @@ public final class StatementRenderer {
                   HISTORY_STATE.COMPLETE_FROM,
                   greatest(HISTORY_STATE.COMPLETE_FROM, Queries.ofHead(HEAD.COMPACT_REVISION)));
 
+      case KINE_NEWEST_ID -> KineQueries.newestId();
       case KINE_NEWEST_PUT -> KineQueries.newestPut();
     };
   }

@@ -205,7 +205,7 @@ final class DatabaseFile implements AutoCloseable {
     }
   }
 
-  private static int number(Statement statement, String query) throws SQLException {
+  static int number(Statement statement, String query) throws SQLException {
     try (ResultSet result = statement.executeQuery(query)) {
       return result.next() ? result.getInt(1) : 0;
     }
@@ -232,7 +232,7 @@ final class DatabaseFile implements AutoCloseable {
     }
   }
 
-  private static boolean isWal(Statement statement) throws SQLException {
+  static boolean isWal(Statement statement) throws SQLException {
     try (ResultSet result = statement.executeQuery("PRAGMA journal_mode")) {
       return result.next() && result.getString(1).equals("wal");
     }
@@ -253,6 +253,7 @@ final class DatabaseFile implements AutoCloseable {
         String mark = follower ? "PRAGMA user_version = " + (Schema.FOLLOWER + wanted) + ";" : "";
         statement.executeUpdate("BEGIN IMMEDIATE;\n" + sql + "\n" + mark + "COMMIT");
       }
+      statement.executeUpdate(KineGuard.VIEW);
     } catch (SQLException e) {
       throw SqliteErrors.translate(e, "creating the tables of " + path);
     }

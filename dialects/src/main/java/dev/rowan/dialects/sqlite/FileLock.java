@@ -49,12 +49,23 @@ final class FileLock implements AutoCloseable {
    * @param database the real path, so that two names of a file share one lock
    */
   static FileLock take(Path database) throws LogException, IOException {
+    return take(database, true);
+  }
+
+  /** Takes the lock of a file that may still be another program's, in order to replace it. */
+  static FileLock takeToReplace(Path database) throws LogException, IOException {
+    return take(database, false);
+  }
+
+  private static FileLock take(Path database, boolean onlyOwn) throws LogException, IOException {
     if (!OPEN.add(database)) {
       throw held(database, "this process, pid " + ProcessHandle.current().pid());
     }
     FileChannel channel = null;
     try {
-      boolean _ = FileOwner.check(database);
+      if (onlyOwn) {
+        boolean _ = FileOwner.check(database);
+      }
       FileOwner.checkLockFile(database);
       Path file = database.resolveSibling(database.getFileName() + SUFFIX);
       // An existing lock file keeps its mode. Only its owner could change it, and the volume may

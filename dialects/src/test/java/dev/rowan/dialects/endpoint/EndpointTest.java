@@ -186,7 +186,7 @@ final class EndpointTest {
     "sqlite:///a.db?_journal=DELETE, _journal",
     "sqlite:///a.db?mode=memory, mode",
     "sqlite:///dir/, no file",
-    "litestream:///a.db, Litestream would copy",
+    "litestream:///a.db, Litestream as a separate process",
     "postgres://h/db?nonsense=1, nonsense",
     "postgres://h/db?sslmode=Require, verify-full",
     "postgres://h/db?sslrootcert=/tmp, sslrootcert=/tmp",

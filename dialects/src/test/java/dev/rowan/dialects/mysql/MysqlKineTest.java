@@ -2,9 +2,9 @@ package dev.rowan.dialects.mysql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.dialects.KineTableContract;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.dialects.server.ServerKineContract;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 @Suite.Ci
-final class MysqlKineTest extends ServerKineContract {
+final class MysqlKineTest extends KineTableContract {
   private final String database = Server.newDatabase();
 
   @BeforeEach
@@ -47,7 +47,7 @@ final class MysqlKineTest extends ServerKineContract {
     Server.execute("", "GRANT CREATE ON " + database + ".* TO rowan_new");
     Map<String, String> login = Server.login("rowan_new", "p-1-New");
 
-    assertThatThrownBy(() -> new Endpoint.Mysql(Server.host(), database, login).kineRevision())
+    assertThatThrownBy(() -> new Endpoint.Mysql(Server.host(), database, login).findKine())
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("the user needs the right SELECT on the table kine");
   }

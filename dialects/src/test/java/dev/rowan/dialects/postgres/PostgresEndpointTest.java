@@ -17,6 +17,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -186,7 +187,7 @@ final class PostgresEndpointTest {
     assertThat(position(parse(url, Map.of("PGHOST", folder.toString())))).isEqualTo(7);
     assertThat(position(parse(url, Map.of("PGHOST", socketFolder())))).isEqualTo(7);
     assertThat(parse(url, Map.of("PGHOST", folder.toString())).isElsewhere()).isTrue();
-    assertThat(parse(SERVER + other, Map.of()).isFilled()).isFalse();
+    assertThat(parse(SERVER + other, Map.of()).findStore(List.of())).isNull();
 
     fill(parse(SERVER + other, Map.of()), "public");
     assertThatThrownBy(() -> position(parse(SERVER, Map.of("PGDATABASE", other))))

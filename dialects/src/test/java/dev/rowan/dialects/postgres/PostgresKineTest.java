@@ -2,16 +2,16 @@ package dev.rowan.dialects.postgres;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.dialects.KineTableContract;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.dialects.server.ServerKineContract;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class PostgresKineTest extends ServerKineContract {
+final class PostgresKineTest extends KineTableContract {
   private final String database = Server.newDatabase();
 
   @BeforeEach
@@ -43,7 +43,7 @@ final class PostgresKineTest extends ServerKineContract {
     Server.execute(database, "CREATE ROLE " + database + " LOGIN");
     Map<String, String> login = Map.of("user", database);
 
-    assertThatThrownBy(() -> new Endpoint.Postgres(Server.host(), database, login).kineRevision())
+    assertThatThrownBy(() -> new Endpoint.Postgres(Server.host(), database, login).findKine())
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("the user needs the right SELECT on the table kine");
   }

@@ -73,7 +73,7 @@ final class FileOwnerTest {
     execute("PRAGMA journal_mode = WAL; CREATE TABLE log (x)");
 
     assertRejected("another program");
-    assertThat(SqliteKine.revision(file())).isZero();
+    assertThat(ReadOnlyFile.findKine(file())).isNull();
 
     assertThat(folder.toFile().list()).containsExactly("rowan.db");
   }

@@ -3,6 +3,7 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
@@ -12,6 +13,10 @@ import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.Compare;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -78,6 +83,55 @@ final class KineSwapIT {
       return client.kv().range(Requests.get("compact_rev_key").build()).getKvsList().stream()
           .mapToLong(key -> key.getVersion())
           .sum();
+    }
+  }
+
+  /** Runs the manual's rollback to kine, after a stray start of kine has failed. */
+  @Test
+  void kineFailsOnRowansFileAndServesItsKeptData() throws Exception {
+    List<String> kine = command(GoBinaries.path(GoProgram.KINE).toString());
+    try (ServerProcess process = ServerProcess.start(kine, folder.resolve("first.log"))) {
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> createKey("/a/before"));
+      process.terminate();
+    }
+    try (ServerProcess rowan = Rowan.command(command("kine")).awaitReady()) {
+      assertThat(createKey("/a/after")).isTrue();
+      rowan.terminate();
+    }
+
+    try (ServerProcess stray = ServerProcess.start(kine, folder.resolve("stray.log"))) {
+      assertThat(stray.awaitExit()).isNotZero();
+      assertThat(stray.log()).contains("views may not be indexed");
+    }
+    try (ServerProcess rowan = Rowan.command(command("kine")).awaitReady()) {
+      assertThat(createKey("/a/after")).isFalse();
+      rowan.terminate();
+    }
+
+    Path aside = Files.createDirectory(folder.resolve("rowan"));
+    Files.move(folder.resolve("state.db"), aside.resolve("state.db"));
+    Files.move(folder.resolve("state.db.kine"), folder.resolve("state.db"));
+    try (ServerProcess _ = ServerProcess.start(kine, folder.resolve("back.log"))) {
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> createKey("/a/after"));
+      assertThat(createKey("/a/before")).isFalse();
+    }
+  }
+
+  /** Returns false if the key exists. kine supports only kube-apiserver's transactions. */
+  private boolean createKey(String key) {
+    Compare missing =
+        Compare.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setTarget(Compare.CompareTarget.MOD)
+            .setModRevision(0)
+            .build();
+    TxnRequest create =
+        TxnRequest.newBuilder()
+            .addCompare(missing)
+            .addSuccess(RequestOp.newBuilder().setRequestPut(Requests.put(key, "v")))
+            .build();
+    try (Client client = Client.connect(port)) {
+      return client.kv().txn(create).getSucceeded();
     }
   }
 }

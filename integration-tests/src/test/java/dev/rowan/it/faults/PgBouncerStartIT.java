@@ -74,8 +74,8 @@ final class PgBouncerStartIT {
   void kinesDataIsFoundWhateverTheSearchPathOfAConnectionIs() throws SQLException {
     try (Connection connection = PostgresServer.connect(direct);
         Statement statement = connection.createStatement()) {
-      statement.execute("CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, deleted INTEGER)");
-      statement.execute("INSERT INTO kine (deleted) VALUES (0)");
+      statement.execute("CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, name TEXT, deleted INTEGER)");
+      statement.execute("INSERT INTO kine (name, deleted) VALUES ('/a', 0)");
     }
     // The first start also makes Rowan's tables, which changes the search paths.
     assertStartIsRejected();

@@ -263,7 +263,11 @@ final class PredecessorIT {
     try (Server rowan = inPlaceOfKine(database);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
-      assertThat(rowan.process().log()).contains("its table is no longer used, and stays as it is");
+      assertThat(rowan.process().log())
+          .contains("its table is no longer used, and stays as it is")
+          .contains("a job that backs up only that table must now back up Rowan's store")
+          .containsOnlyOnce("serving this store")
+          .contains("it was imported from kine's table in ");
     }
     try (Connection connection = connect(database);
         Statement statement = connection.createStatement();
@@ -273,16 +277,23 @@ final class PredecessorIT {
     }
   }
 
-  private static Server inPlaceOfKine(String endpoint) {
+  private static Server inPlaceOfKine(String endpoint, String... variables) {
     int port = Ports.free();
-    ServerProcess process =
-        Rowan.command(
-            List.of(
-                "kine",
-                "--endpoint=" + endpoint,
-                "--listen-address=127.0.0.1:" + port,
-                "--metrics-bind-address=0"));
-    return new Server("kine", process.awaitReady(), port, Server.newFolder("kine"));
+    ServerProcess process = startAsKine(endpoint, port, variables).awaitReady();
+    return new Server("kine", process, port, Server.newFolder("kine"));
+  }
+
+  private static ServerProcess startAsKine(String endpoint, int port, String... variables) {
+    List<String> command = new ArrayList<>(List.of("env"));
+    command.addAll(List.of(variables));
+    command.addAll(
+        List.of(
+            Launcher.script().toString(),
+            "kine",
+            "--endpoint=" + endpoint,
+            "--listen-address=127.0.0.1:" + port,
+            "--metrics-bind-address=0"));
+    return ServerProcess.start(command, Server.newFolder("kine").resolve("log"));
   }
 
   /** Somebody goes back to kine for a while, and then starts Rowan again. */
@@ -306,6 +317,36 @@ final class PredecessorIT {
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
     }
+  }
+
+  /** kine's table gives no sign of Rowan's tables, so kine serves an empty cluster next to them. */
+  @ParameterizedTest
+  @EnumSource
+  void dataThatKineWroteNextToAStoreIsRefused(Product product) throws Exception {
+    String database = newKine(product);
+    try (Server rowan = Embedded.over(database.toLowerCase(Locale.ROOT), "--begin-empty");
+        Client client = rowan.client()) {
+      var _ = client.kv().put(Requests.put("k", "v").build());
+    }
+
+    assertThat(
+            fails(
+                "kine",
+                "--endpoint=" + database,
+                "--listen-address=127.0.0.1:" + Ports.free(),
+                "--metrics-bind-address=0"))
+        .contains("two locations could hold the store")
+        .contains("(1 key at revision 2), and kine's table in ", "(1 key at revision 1)");
+
+    // The choice applies without the flag, until a client writes to kine again.
+    inPlaceOfKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
+    inPlaceOfKine(database).close();
+    try (Connection connection = connect(database);
+        Statement statement = connection.createStatement()) {
+      statement.execute("INSERT INTO kine (name, created, deleted) VALUES ('/registry/b', 1, 0)");
+    }
+    assertThat(rejection(startAsKine(database, Ports.free())))
+        .contains(" at revision 1, and that is at revision 2 now");
   }
 
   /** kine's user may have a single database, which is kine's default. */

@@ -2,11 +2,15 @@ package dev.rowan.backup.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,16 +70,65 @@ public final class EtcdFolder {
     return store;
   }
 
+  /** etcd's directory that a data directory of Rowan's replaces; null if there is none. */
+  public static @Nullable Path inPlaceOf(Path folder) {
+    if (isAt(folder)) {
+      return folder;
+    }
+    // By default etcd has default.etcd where Rowan has default.rowan.
+    String name = String.valueOf(folder.getFileName());
+    Path other = folder.resolveSibling(name.replaceFirst("\\.rowan$", ".etcd"));
+    return isAt(other) ? other : null;
+  }
+
   /**
-   * The revision of the newest put; 0 if there is none. Deletions don't count: leases go on
-   * expiring in an etcd that nobody uses.
+   * The revisions of etcd's store.
+   *
+   * @param newest the revision that an import gives the store
+   * @param newestPut 0 if there is none. Deletions don't count, because leases continue to expire
+   *     in an etcd cluster that has no clients
    */
-  public static long revision(Path folder) throws IOException {
-    Path store = folder.resolve(STORE);
-    try (BoltReader reader = BoltReader.open(store, Files.size(store))) {
-      ByteString last = reader.lastKey(EtcdBuckets.KEY, RevisionKey::isPut);
+  public record Revisions(long newest, long newestPut) {}
+
+  public static Revisions revisions(Path folder) throws IOException {
+    long newest = Math.max(1, lastRevision(folder, _ -> true));
+    try (BoltReader reader = open(folder)) {
+      newest = Math.max(newest, SnapshotHeader.read(reader).compactRevision());
+    } catch (CommandException e) {
+      // A newer etcd has written it. It cannot be imported, but its puts can still be compared.
+    }
+    return new Revisions(newest, lastRevision(folder, RevisionKey::isPut));
+  }
+
+  /** Opens a reader of its own, because a reader visits each page only once. */
+  private static long lastRevision(Path folder, Predicate<ByteString> kind) throws IOException {
+    try (BoltReader reader = open(folder)) {
+      ByteString last = reader.lastKey(EtcdBuckets.KEY, kind);
       return last == null ? 0 : RevisionKey.parse(last).revision();
     }
+  }
+
+  /** Counts the live keys. Reads the whole store. */
+  public static long countKeys(Path folder) throws IOException {
+    Set<ByteString> live = new HashSet<>();
+    try (BoltReader reader = open(folder)) {
+      reader.<IOException>forEach(
+          EtcdBuckets.KEY,
+          (revision, change) -> {
+            ByteString key = ByteString.copyFrom(KeyValue.parseFrom(change).getKey().toByteArray());
+            if (RevisionKey.isPut(revision) && !key.isEmpty()) {
+              live.add(key);
+            } else {
+              live.remove(key);
+            }
+          });
+    }
+    return live.size();
+  }
+
+  static BoltReader open(Path folder) throws IOException {
+    Path store = folder.resolve(STORE);
+    return BoltReader.open(store, Files.size(store));
   }
 
   /** The index of the last entry of the log that the store has. */

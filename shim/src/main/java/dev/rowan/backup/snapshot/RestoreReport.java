@@ -2,6 +2,7 @@ package dev.rowan.backup.snapshot;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.store.model.KvHash;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -13,19 +14,26 @@ import org.jspecify.annotations.Nullable;
  * @param meta number of entries in each bucket
  * @param hash the keys' HashKV at the newest revision; null if it wasn't wanted, or if the source's
  *     includes rows that were left out
+ * @param oversized the keys that are too large for a request, up to 1,000
  */
 public record RestoreReport(
-    String target, Head head, long rows, Map<SnapshotBucket, Long> meta, @Nullable KvHash hash) {
+    String target,
+    Head head,
+    long rows,
+    Map<SnapshotBucket, Long> meta,
+    @Nullable KvHash hash,
+    List<String> oversized) {
   public RestoreReport {
     meta = Map.copyOf(meta);
+    oversized = List.copyOf(oversized);
   }
 
   RestoreReport withoutHash() {
-    return new RestoreReport(target, head, rows, meta, null);
+    return new RestoreReport(target, head, rows, meta, null, oversized);
   }
 
   /**
-   * Formats the report as one line.
+   * Formats the report as one line, followed by the keys that are too large.
    *
    * @param done a verb, such as {@code restored}
    */
@@ -49,6 +57,12 @@ public record RestoreReport(
         + meta.getOrDefault(SnapshotBucket.ALARM, 0L)
         + " alarms; cluster id "
         + Long.toHexString(head.clusterId())
-        + "\n";
+        + "\n"
+        + (oversized.isEmpty()
+            ? ""
+            : "These keys exceed the default of --max-request-bytes. Raise that flag, or clients"
+                + " cannot update them:\n  "
+                + String.join("\n  ", oversized)
+                + "\n");
   }
 }

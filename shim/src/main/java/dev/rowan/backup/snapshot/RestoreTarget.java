@@ -10,6 +10,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.store.ImportHash;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.KvHash;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -26,6 +27,8 @@ public final class RestoreTarget implements AutoCloseable {
   private final Filling filling;
   private final Batching batching;
   private final ContentChecksum given = new ContentChecksum();
+  private OversizedKeys oversized =
+      new OversizedKeys(StoreConfig.DEFAULTS.limits().requestBytesMax());
 
   /** Null if no hash is wanted. */
   private final @Nullable ImportHash hashing;
@@ -108,9 +111,15 @@ public final class RestoreTarget implements AutoCloseable {
     }
   }
 
+  /** Replaces the default limit above which the report names a key. Call it before any row. */
+  public void limitRequests(long bytesMax) {
+    oversized = new OversizedKeys(bytesMax);
+  }
+
   /** Adds a row. Ids must ascend. */
   public void add(LogRow row) throws LogException {
     given.row(row);
+    oversized.add(row);
     if (hashing != null) {
       hashing.add(row);
     }
@@ -140,7 +149,7 @@ public final class RestoreTarget implements AutoCloseable {
       filling.close();
     }
     KvHash hash = log == null ? null : compare(log, head);
-    return new RestoreReport(name, head, given.rows(), given.meta(), hash);
+    return new RestoreReport(name, head, given.rows(), given.meta(), hash, oversized.names());
   }
 
   /** Compares, and returns the hash of the keys if it is wanted: both by one scan. */

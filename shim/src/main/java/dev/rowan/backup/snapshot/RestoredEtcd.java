@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +44,13 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
 
   /** One of the restore's --initial-cluster. */
   public record Member(long id, String name, List<String> peerUrls) {}
+
+  /** Whether a directory has the snapshot of term 1 that a restore leaves. Opens no file. */
+  public static boolean mayBeAt(Path folder) {
+    String[] names = folder.resolve(EtcdFolder.STORE).resolveSibling("").toFile().list();
+    return names != null
+        && Stream.of(names).anyMatch(name -> name.startsWith("%016x-".formatted(1)));
+  }
 
   /** Returns null for any other directory, also for an unreadable one. */
   public static @Nullable RestoredEtcd at(Path folder) {
@@ -114,15 +122,6 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
     }
   }
 
-  /** The newest revision, which an import gives the store. */
-  public long revision() throws IOException, CommandException {
-    try (BoltReader reader = open()) {
-      ByteString last = reader.lastKey(EtcdBuckets.KEY, key -> true);
-      long newest = last == null ? 1 : RevisionKey.parse(last).revision();
-      return Math.max(newest, SnapshotHeader.read(reader).compactRevision());
-    }
-  }
-
   /** Identifies the content. Each member's restore lays the same content out in its own way. */
   long token() throws IOException {
     MessageDigest sha256 = Digests.sha256();
@@ -131,17 +130,12 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
           sha256.update(key.asReadOnlyByteBuffer());
           sha256.update(value.asReadOnlyByteBuffer());
         };
-    try (BoltReader reader = open()) {
+    try (BoltReader reader = EtcdFolder.open(folder)) {
       reader.forEach(EtcdBuckets.KEY, hashing);
       for (SnapshotBucket kept : SnapshotBucket.values()) {
         reader.forEach(kept.bucket, hashing);
       }
     }
     return ByteBuffer.wrap(sha256.digest()).getLong();
-  }
-
-  private BoltReader open() throws IOException {
-    Path store = folder.resolve(EtcdFolder.STORE);
-    return BoltReader.open(store, Files.size(store));
   }
 }

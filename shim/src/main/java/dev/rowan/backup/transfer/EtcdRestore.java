@@ -7,12 +7,10 @@ import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.SeededMember;
-import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,60 +31,24 @@ public final class EtcdRestore {
 
   private EtcdRestore() {}
 
-  /** The restored directory that the next start imports; null if there is none. */
-  public static @Nullable RestoredEtcd pending(Endpoint endpoint) {
-    if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
-      return null;
-    }
-    RestoredEtcd restored = nextTo(sqlite);
-    Path log = sqlite.spoolFolder().resolve(QuorumConfig.FOLDER);
-    try {
-      return restored == null || Files.exists(log) || Predecessor.isFilled(sqlite)
-          ? null
-          : restored;
-    } catch (LogException e) {
-      LOG.debug("the store cannot be opened, which the start reports", e);
-      return null;
-    }
-  }
-
-  private static @Nullable RestoredEtcd nextTo(Endpoint.Sqlite endpoint) {
-    Path etcd = Predecessor.etcd(endpoint.spoolFolder());
-    return etcd == null ? null : RestoredEtcd.at(etcd);
-  }
-
-  /** Imports a {@link #pending} directory, if there is one. */
-  public static void complete(Endpoint endpoint) throws StartException {
-    importPending(
-        endpoint,
-        restored ->
-            Restore.restore(
-                new RestoreSource(restored.folder(), false, 0), endpoint, Progress.IGNORED));
-  }
-
-  /** The same for a member of a quorum. */
-  public static void complete(Endpoint.Sqlite endpoint, QuorumConfig quorum) throws StartException {
-    importPending(
-        endpoint,
-        restored ->
-            Restore.restore(
-                restored,
-                new SeededMember(
-                    endpoint.file(), quorum.folder(), restored.memberId(), members(restored))));
-  }
-
-  private interface Import {
-    RestoreReport of(RestoredEtcd restored) throws CommandException;
-  }
-
-  private static void importPending(Endpoint endpoint, Import imported) throws StartException {
-    RestoredEtcd restored = pending(endpoint);
-    if (restored == null || !(endpoint instanceof Endpoint.Sqlite(Path file))) {
-      return;
-    }
+  /**
+   * Imports a restored directory into an empty store.
+   *
+   * @param member null for a single server
+   */
+  public static void complete(
+      RestoredEtcd restored, Endpoint.Sqlite store, @Nullable QuorumConfig member)
+      throws StartException {
+    Path file = store.file();
     LOG.atInfo().addKeyValue("etcd", restored.folder()).log("importing a restored etcd's data");
     try {
-      RestoreReport report = imported.of(restored);
+      RestoreReport report =
+          member == null
+              ? Restore.restore(
+                  new RestoreSource(restored.folder(), false, 0), store, Progress.IGNORED)
+              : Restore.restore(
+                  restored,
+                  new SeededMember(file, member.folder(), restored.memberId(), members(restored)));
       mark(restored, file);
       LOG.atInfo()
           .addKeyValue("revision", report.head().revision())
@@ -129,37 +91,8 @@ public final class EtcdRestore {
     return members;
   }
 
-  /**
-   * Rejects a store in whose directory somebody has since put a restored etcd.
-   *
-   * @param origin of the store; null if it has none
-   */
-  static void checkImported(Endpoint.Sqlite store, @Nullable Origin origin, String files)
-      throws StartException {
-    RestoredEtcd restored = nextTo(store);
-    if (restored == null) {
-      return;
-    }
-    boolean replaced = Files.exists(markOf(store.file())) && Files.notExists(markOf(restored));
-    if (!replaced && isImported(restored, origin)) {
-      return;
-    }
-    String message =
-        "%s has a restored etcd's data, but Rowan has another store already. To keep Rowan's store, add --ignore-newer-source. To use the restored data, delete %s"
-            .formatted(restored.folder(), files);
-    // The manual's way back to etcd restores into the directory next to Rowan's.
-    if (restored.folder().equals(store.spoolFolder())) {
-      throw new StartException(message);
-    }
-    LOG.atWarn().addKeyValue("reason", message).log("a restored etcd's data is not used");
-  }
-
-  private static boolean isImported(RestoredEtcd restored, @Nullable Origin origin)
-      throws StartException {
-    try {
-      return origin != null && origin.revision() == restored.revision();
-    } catch (IOException | CommandException e) {
-      throw new StartException("reading " + restored.folder() + ": " + e.getMessage(), e);
-    }
+  /** Whether a directory replaces another restored one, which was imported into a store. */
+  public static boolean isRepeated(RestoredEtcd restored, Path store) {
+    return Files.exists(markOf(store)) && Files.notExists(markOf(restored));
   }
 }

@@ -9,6 +9,7 @@ import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
@@ -31,6 +32,11 @@ public final class KineImport {
   /** kube-apiserver's controllers write every two seconds. */
   private static final Duration QUIET = Duration.ofSeconds(3);
 
+  /** The warning after an import that leaves kine's table where it is. */
+  public static final String BACKUPS =
+      "kine's table is no longer updated: a job that backs up only that table must now back up"
+          + " Rowan's store";
+
   private KineImport() {}
 
   /** The outcome of {@link #takeOver}. */
@@ -47,17 +53,24 @@ public final class KineImport {
   /**
    * Moves the data of a kine that this process replaces into a new store. Its table stays as it is.
    * Several instances may do so at once: the first one fills the store.
+   *
+   * @param requestBytesMax of the server; the import names the keys that exceed it
    */
-  public static Takeover takeOver(Endpoint kine, Endpoint to) {
+  public static Takeover takeOver(Endpoint kine, Endpoint to, long requestBytesMax) {
     LOG.atInfo().addKeyValue("kine", kine).log("importing the data of kine");
     String doing = "importing the data of kine: ";
     try {
-      RestoreReport report = readIdle(kine, to, QUIET);
+      RestoreReport report = readIdle(kine, to, requestBytesMax);
       LOG.atInfo()
           .addKeyValue("kine", kine)
           .addKeyValue("revision", report.head().revision())
           .addKeyValue("keys", report.rows())
           .log("imported the data of kine; its table is no longer used, and stays as it is");
+      if (!report.oversized().isEmpty()) {
+        LOG.atWarn()
+            .addKeyValue("keys", report.oversized())
+            .log("these keys exceed --max-request-bytes, so clients cannot update them");
+      }
       return new Takeover.Imported();
     } catch (LogException e) {
       return new Takeover.DatabaseFailed(doing + Restore.explain(e, to.toString()), e);
@@ -78,7 +91,12 @@ public final class KineImport {
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
     try {
-      return read(from, to, progress, (revision, openedNanos) -> {});
+      return read(
+          from,
+          to,
+          StoreConfig.DEFAULTS.limits().requestBytesMax(),
+          progress,
+          (revision, openedNanos) -> {});
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
@@ -86,17 +104,16 @@ public final class KineImport {
 
   /**
    * The same, but rejects a kine that still writes: what it wrote after the import would be lost.
-   *
-   * @param quiet for how long nothing may be written
    */
-  static RestoreReport readIdle(Endpoint from, Endpoint to, Duration quiet)
+  private static RestoreReport readIdle(Endpoint from, Endpoint to, long requestBytesMax)
       throws LogException, CommandException {
     return read(
         from,
         to,
+        requestBytesMax,
         Progress.IGNORED,
         (revision, openedNanos) -> {
-          pause(quiet.minusNanos(System.nanoTime() - openedNanos));
+          pause(QUIET.minusNanos(System.nanoTime() - openedNanos));
           if (revisionOf(from) != revision) {
             throw new CommandException(
                 "a kine still writes to " + from + ": stop it, and start Rowan again");
@@ -124,16 +141,17 @@ public final class KineImport {
   }
 
   private static RestoreReport read(
-      Endpoint from, Endpoint to, Progress progress, LastCheck lastCheck)
+      Endpoint from, Endpoint to, long requestBytesMax, Progress progress, LastCheck lastCheck)
       throws LogException, CommandException {
     if (revisionOf(from) < 1) {
       throw new CommandException("kine's table in " + from + " is empty");
     }
     // Two connections must do, and creating the target's tables needs both.
     try (RestoreTarget target = RestoreTarget.open(to)) {
+      target.limitRequests(requestBytesMax);
       long opened = System.nanoTime();
       long revision = copy(from, target, progress);
-      target.add(origin(from, revision).row());
+      target.add(origin(from, revision, revision).row());
       lastCheck.check(revision, opened);
       return target.finish(revision, revision);
     }
@@ -165,9 +183,10 @@ public final class KineImport {
     }
   }
 
-  private static Origin origin(Endpoint from, long revision) {
+  /** The origin of a store that has replaced kine's table at these revisions of both. */
+  public static Origin origin(Endpoint from, long revision, long storeRevision) {
     String place =
         from instanceof Endpoint.Sqlite(Path file) ? file.toAbsolutePath().toString() : "";
-    return new Origin(Origin.Program.KINE, revision, revision, place);
+    return new Origin(Origin.Program.KINE, revision, storeRevision, place);
   }
 }

@@ -42,8 +42,7 @@ public final class BackupOptions {
   }
 
   /** Returns null without {@code --backup-url}. */
-  static @Nullable BackupConfig read(Flags flags, Endpoint endpoint, boolean quorum)
-      throws UsageException {
+  static @Nullable BackupConfig read(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue restore = flags.get(Flag.RESTORE_IF_EMPTY);
     if (!flags.has(Flag.BACKUP_URL) || isOff(flags)) {
       if (restore.bool()) {
@@ -57,11 +56,6 @@ public final class BackupOptions {
         }
       }
       return null;
-    }
-    if (restore.bool() && quorum) {
-      throw restore.error(
-          " is not for a quorum: an empty member cannot tell the loss of the others from a"
-              + " partition. Remove it, and use rowan restore if all members are lost");
     }
     FlagValue interval = flags.get(Flag.BACKUP_INTERVAL);
     if (interval.duration().compareTo(INTERVAL_MIN) < 0

@@ -33,10 +33,7 @@ public enum Flag {
       "false",
       "Begin with an empty store although there is data of etcd or kine in its place."),
   IGNORE_NEWER_SOURCE(
-      STORAGE,
-      BOOL,
-      "false",
-      "Serve a store although the etcd or kine that it was imported from has newer data."),
+      STORAGE, BOOL, "false", "Serve Rowan's store although data of etcd or kine may be newer."),
   UNSAFE_NO_FSYNC(
       STORAGE,
       BOOL,

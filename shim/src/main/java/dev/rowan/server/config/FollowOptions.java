@@ -14,7 +14,7 @@ public final class FollowOptions {
   private FollowOptions() {}
 
   /** Returns null without {@code --follow}. */
-  static @Nullable FollowConfig read(Flags flags, boolean quorum) throws UsageException {
+  static @Nullable FollowConfig read(Flags flags) throws UsageException {
     if (!flags.has(Flag.FOLLOW)) {
       for (Flag flag : OF_TLS) {
         if (flags.has(flag)) {
@@ -22,13 +22,6 @@ public final class FollowOptions {
         }
       }
       return null;
-    }
-    if (quorum) {
-      throw flags.contradiction(
-          Flag.FOLLOW,
-          Flag.INITIAL_CLUSTER,
-          " cannot be used together. Follow with one server, run rowan switch, and then replace"
-              + " --follow by --initial-cluster");
     }
     if (flags.get(Flag.RESTORE_IF_EMPTY).bool()) {
       throw flags.contradiction(

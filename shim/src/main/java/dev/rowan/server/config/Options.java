@@ -76,7 +76,10 @@ public final class Options {
     Addresses addresses = addresses();
     Limits limits = limits();
     Timing timing = timing();
-    QuorumConfig quorum = QuorumOptions.read(flags, endpoint, addresses, limits, timing);
+    DeferredQuorum.Reading members =
+        restored -> quorum(endpoint, addresses, limits, timing, restored);
+    boolean deferred = QuorumOptions.mayBeRestored(endpoint);
+    QuorumConfig quorum = deferred ? null : members.read(0);
     ServerConfig.Auth auth = AuthOptions.read(flags);
     return new ServerConfig(
         flags.switches(),
@@ -97,10 +100,32 @@ public final class Options {
             flags.get(Flag.WARNING_UNARY_REQUEST_DURATION).duration(),
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         quorum,
-        FollowOptions.read(flags, quorum != null),
-        BackupOptions.read(flags, endpoint, quorum != null),
+        deferred ? new DeferredQuorum(flags, members) : null,
+        FollowOptions.read(flags),
+        BackupOptions.read(flags, endpoint),
         BackupOptions.isOff(flags),
         new ServerConfig.Kine(kine(endpoint), false));
+  }
+
+  private @Nullable QuorumConfig quorum(
+      Endpoint endpoint, Addresses addresses, Limits limits, Timing timing, int restoredMembers)
+      throws UsageException {
+    QuorumConfig quorum =
+        QuorumOptions.read(flags, endpoint, addresses, limits, timing, restoredMembers);
+    if (quorum != null && flags.has(Flag.FOLLOW)) {
+      throw flags.contradiction(
+          Flag.FOLLOW,
+          Flag.INITIAL_CLUSTER,
+          " cannot be used together. Follow with one server, run rowan switch, and then replace"
+              + " --follow by --initial-cluster");
+    }
+    FlagValue restore = flags.get(Flag.RESTORE_IF_EMPTY);
+    if (quorum != null && restore.bool()) {
+      throw restore.error(
+          " is not for a quorum: an empty member cannot tell the loss of the others from a"
+              + " partition. Remove it, and use rowan restore if all members are lost");
+    }
+    return quorum;
   }
 
   private StoreConfig store(Timing timing, Limits limits, ServerConfig.Auth auth)

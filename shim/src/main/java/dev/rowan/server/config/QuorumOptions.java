@@ -1,7 +1,7 @@
 package dev.rowan.server.config;
 
+import dev.rowan.backup.snapshot.EtcdFolder;
 import dev.rowan.backup.snapshot.RestoredEtcd;
-import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Limits;
@@ -62,16 +62,22 @@ public final class QuorumOptions {
   /**
    * Reads the flags.
    *
+   * @param restoredMembers in the directory of etcdutl's restore that the start imports; 0 for none
    * @return null if there is no --initial-cluster, and the data directory isn't a member's
    * @throws UsageException if flags contradict each other, or need --initial-cluster
    */
   static @Nullable QuorumConfig read(
-      Flags flags, Endpoint endpoint, Addresses addresses, Limits limits, Timing timing)
+      Flags flags,
+      Endpoint endpoint,
+      Addresses addresses,
+      Limits limits,
+      Timing timing,
+      int restoredMembers)
       throws UsageException {
     FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
     boolean known =
         endpoint instanceof Endpoint.Sqlite sqlite
-            && (MemberFolder.hasMember(folder(sqlite)) || isRestoredMember(flags, sqlite));
+            && (MemberFolder.hasMember(folder(sqlite)) || isRestoredMember(flags, restoredMembers));
     if (cluster.isEmpty() && !known) {
       checkAlone(flags, endpoint);
       return null;
@@ -82,16 +88,22 @@ public final class QuorumOptions {
   /**
    * Whether etcdutl restored the directory, for one of several members or with a member's flags.
    */
-  private static boolean isRestoredMember(Flags flags, Endpoint.Sqlite endpoint)
-      throws UsageException {
-    RestoredEtcd restored =
-        flags.get(Flag.BEGIN_EMPTY).bool() ? null : EtcdRestore.pending(endpoint);
+  private static boolean isRestoredMember(Flags flags, int restoredMembers) throws UsageException {
     boolean memberFlags =
         !flags.get(Flag.INITIAL_CLUSTER).isEmpty()
             || flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("existing")
             || (flags.given(Flag.LISTEN_PEER_URLS) != null
                 && !flags.get(Flag.UNSAFE_NO_FSYNC).bool());
-    return restored != null && (restored.members().size() > 1 || memberFlags);
+    return restoredMembers > 1 || (restoredMembers == 1 && memberFlags);
+  }
+
+  /** Whether a restore of etcdutl may decide the members. Looks only at the names of files. */
+  static boolean mayBeRestored(Endpoint endpoint) {
+    if (!(endpoint instanceof Endpoint.Sqlite sqlite) || Files.exists(folder(sqlite))) {
+      return false;
+    }
+    Path etcd = EtcdFolder.inPlaceOf(directory(sqlite));
+    return etcd != null && RestoredEtcd.mayBeAt(etcd);
   }
 
   /**

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param log level, format and outputs
  * @param tracing null if it is off
  * @param http origins and hosts that may use HTTP
- * @param quorum null if this process isn't a member of a quorum
+ * @param quorum null if this process isn't a member of a quorum, or if that is not known yet
+ * @param deferredQuorum null unless only the start can tell whether it is a member
  * @param follow null without --follow
  * @param backup null without a continuous backup
  * @param endsBackup whether --backup-url is off
@@ -54,6 +55,7 @@ public record ServerConfig(
     Http http,
     Monitoring monitoring,
     @Nullable QuorumConfig quorum,
+    @Nullable DeferredQuorum deferredQuorum,
     @Nullable FollowConfig follow,
     @Nullable BackupConfig backup,
     boolean endsBackup,
@@ -62,13 +64,13 @@ public record ServerConfig(
     switches = Set.copyOf(switches);
   }
 
-  /** The same, in place of a kine, with its store at another endpoint perhaps. */
-  public ServerConfig inPlaceOf(Endpoint kine, Endpoint endpoint) {
+  /** The same for {@code rowan kine}. kine has no alarm that its users would know to disarm. */
+  public ServerConfig inPlaceOf(Endpoint kine) {
     return new ServerConfig(
         switches,
         name,
         endpoint,
-        store,
+        store.with(StoreConfig.QuotaPolicy.REJECT),
         addresses,
         tls,
         limits,
@@ -80,6 +82,7 @@ public record ServerConfig(
         http,
         monitoring,
         quorum,
+        deferredQuorum,
         follow,
         backup,
         endsBackup,

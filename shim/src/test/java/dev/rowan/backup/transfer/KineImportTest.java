@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -138,16 +139,17 @@ class KineImportTest {
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
 
-    assertThat(KineImport.takeOver(kine(), target())).isEqualTo(new KineImport.Takeover.Imported());
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+        .isEqualTo(new KineImport.Takeover.Imported());
     // Another instance came later.
-    assertThat(KineImport.takeOver(kine(), target()))
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
         .isInstanceOfSatisfying(
             KineImport.Takeover.DatabaseFailed.class,
             failed -> assertThat(failed.cause()).isInstanceOf(LogException.Conflict.class));
 
     assertThat(CopyTest.content(target()))
         .containsExactly(List.of(2L, 2L), expected(2, "/a", 2, 1, 0));
-    assertThat(kine().kineRevision()).isEqualTo(2);
+    assertThat(kine().findKine()).isEqualTo(new KineSummary(2, 2));
   }
 
   @Test
@@ -161,12 +163,13 @@ class KineImportTest {
           writer.scheduleWithFixedDelay(
               () -> write(next.incrementAndGet()), 0, 100, TimeUnit.MILLISECONDS);
 
-      assertThat(KineImport.takeOver(kine(), target()))
+      assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
           .isInstanceOfSatisfying(
               KineImport.Takeover.Rejected.class,
               rejected -> assertThat(rejected.message()).contains("a kine still writes to"));
     }
-    assertThat(KineImport.takeOver(kine(), target())).isEqualTo(new KineImport.Takeover.Imported());
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+        .isEqualTo(new KineImport.Takeover.Imported());
 
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());
   }
@@ -180,19 +183,17 @@ class KineImportTest {
   }
 
   @Test
-  void noStoreBeginsEmptyWhereKineIs() throws Exception {
-    Predecessor.check(target());
+  void importNamesTheKeysThatExceedTheRequestLimit() throws Exception {
     makeTable();
-    Predecessor.check(kine());
-    row(1, "/a", true, false, 0, 0);
+    row(1, "/small", true, false, 0, 0);
+    row(2, "/large", true, false, 0, 0);
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute("UPDATE kine SET value = zeroblob(1800000) WHERE id = 2");
+    }
 
-    assertThatThrownBy(() -> Predecessor.check(kine()))
-        .isInstanceOf(StartException.class)
-        .hasMessage(
-            "%1$s/state.db has the data of a kine. To move it, stop kine and run: rowan import"
-                    .formatted(folder)
-                + " --from kine:sqlite://%1$s/state.db --endpoint sqlite://%1$s/state.db.rowan. Then"
-                    .formatted(folder)
-                + " start Rowan with that --endpoint");
+    RestoreReport imported = KineImport.read(kine(), target(), Progress.IGNORED);
+
+    assertThat(imported.text("imported")).contains("--max-request-bytes").endsWith(":\n  /large\n");
   }
 }

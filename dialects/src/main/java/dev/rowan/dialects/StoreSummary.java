@@ -1,0 +1,85 @@
+package dev.rowan.dialects;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a store that has been written to, read without opening or locking it.
+ *
+ * @param position number of batches appended so far
+ * @param token of the newest batch
+ * @param clusterId of a file; 0 on a database server
+ * @param firstKey of the oldest row; empty if the log has no rows
+ * @param ofMember whether the store is the file of a quorum's member
+ * @param meta the rows of the requested buckets
+ */
+public record StoreSummary(
+    long position,
+    long revision,
+    long compactRevision,
+    long token,
+    long clusterId,
+    ByteString firstKey,
+    boolean ofMember,
+    List<MetaRow> meta) {
+  public StoreSummary {
+    meta = List.copyOf(meta);
+  }
+
+  /** Reads Rowan's tables, which must exist. Returns null for a new, empty store. */
+  public static @Nullable StoreSummary read(
+      Connection connection, Sql sql, List<String> buckets, long clusterId, boolean ofMember)
+      throws SQLException {
+    ByteString firstKey = firstKey(connection, sql);
+    List<MetaRow> meta = meta(connection, sql, buckets);
+    try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEAD);
+        ResultSet head = select.executeQuery()) {
+      if (!head.next()) {
+        throw new SQLException("the table head is empty");
+      }
+      long position = head.getLong(1);
+      return position == Head.FRESH_POSITION
+          ? null
+          : new StoreSummary(
+              position,
+              head.getLong(2),
+              head.getLong(3),
+              head.getLong(4),
+              clusterId,
+              firstKey,
+              ofMember,
+              meta);
+    }
+  }
+
+  private static ByteString firstKey(Connection connection, Sql sql) throws SQLException {
+    try (PreparedStatement select = sql.prepare(connection, Rendered.FIRST_KEY);
+        ResultSet result = select.executeQuery()) {
+      return result.next() ? ByteString.copyFrom(result.getBytes(1)) : ByteString.EMPTY;
+    }
+  }
+
+  private static List<MetaRow> meta(Connection connection, Sql sql, List<String> buckets)
+      throws SQLException {
+    List<MetaRow> rows = new ArrayList<>();
+    try (PreparedStatement select = sql.prepare(connection, Rendered.META_IN_BUCKET)) {
+      for (String bucket : buckets) {
+        select.setString(1, bucket);
+        try (ResultSet result = select.executeQuery()) {
+          while (result.next()) {
+            rows.add(Columns.meta(result));
+          }
+        }
+      }
+    }
+    return rows;
+  }
+}

@@ -1,0 +1,407 @@
+package dev.rowan.dialects.sqlite;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.dialects.KineSummary;
+import dev.rowan.dialects.LogException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteOpenMode;
+
+/**
+ * Replaces kine's SQLite file with a store, so that the file which backup jobs copy holds the
+ * current data. Used by one thread.
+ *
+ * <p>The store is built in a staging file, which is also where earlier versions served it. Each
+ * step is one atomic change of the directory, and the next start continues after a crash:
+ *
+ * <pre>
+ *                 state.db  state.db.kine  state.db.rowan  state.db.rowan.link
+ * before          kine      -              store           -
+ * prepare link    kine      -              store           to state.db
+ * keep kine's     kine      kine           store           to state.db
+ * move the store  store     kine           -               to state.db
+ * publish link    store     kine           to state.db     -
+ * </pre>
+ *
+ * <p>The link serves backup jobs that name the staging file. A store that was never served there
+ * gets none.
+ */
+public final class KineFile {
+  private static final String STAGING = ".rowan";
+  private static final String WAL = "-wal";
+
+  /** The files that SQLite keeps next to a database. */
+  private static final List<String> COMPANIONS = List.of(WAL, "-shm", "-journal");
+
+  private static final int BUSY_TIMEOUT_MILLIS = 2_000;
+
+  /** Time in which a running kine reads its file at least once. It polls every second. */
+  private static final Duration KINE_POLLS = Duration.ofMillis(2_500);
+
+  /** Linux follows at most so many symbolic links. */
+  private static final int LINKS_MAX = 40;
+
+  private final Path named;
+  private final Path staging;
+  private final Path pendingLink;
+  private final Runnable afterStep;
+
+  /** Confirms, while no other Rowan process can use the files, that a change is still right. */
+  public interface Check {
+    boolean passes() throws LogException;
+  }
+
+  public KineFile(Path named) {
+    this(named, () -> {});
+  }
+
+  /**
+   * @param afterStep lets tests simulate a crash
+   */
+  KineFile(Path named, Runnable afterStep) {
+    this.named = named;
+    this.staging = with(named, STAGING);
+    this.pendingLink = with(staging, ".link");
+    this.afterStep = afterStep;
+  }
+
+  /** The file of kine's that a staging file belongs to; null for any other name. */
+  public static @Nullable Path ofStaging(Path file) {
+    String name = String.valueOf(file.getFileName());
+    return name.endsWith(STAGING) && !name.equals(STAGING)
+        ? file.resolveSibling(name.substring(0, name.length() - STAGING.length()))
+        : null;
+  }
+
+  /** A database and those of its companion files that exist. */
+  public static List<Path> withCompanions(Path database) {
+    return Stream.concat(
+            Stream.of(database),
+            COMPANIONS.stream().map(suffix -> with(database, suffix)).filter(Files::exists))
+        .toList();
+  }
+
+  public Path staging() {
+    return staging;
+  }
+
+  /** Whether the staging file's name is only a link to the named file. */
+  public boolean isLinked() {
+    return Files.isSymbolicLink(staging) && target(staging).equals(target(named));
+  }
+
+  /** The file that most recently received kine's data; null if there is none. */
+  public @Nullable Path kept() {
+    int number = newestKept();
+    return number == 0 ? null : kept(number);
+  }
+
+  /** The highest number of a kept file; 0 if there is none. Lower ones may have been deleted. */
+  private int newestKept() {
+    Path first = kept(1);
+    var numbered = Pattern.compile(Pattern.quote(first.getFileName() + ".") + "([0-9]{1,9})");
+    String[] names = first.resolveSibling("").toFile().list();
+    return Stream.of(names == null ? new String[0] : names)
+        .map(numbered::matcher)
+        .filter(Matcher::matches)
+        .mapToInt(name -> Integer.parseInt(name.group(1)))
+        .max()
+        .orElse(Files.exists(first) ? 1 : 0);
+  }
+
+  private Path kept(int number) {
+    return with(target(named), number == 1 ? ".kine" : ".kine." + number);
+  }
+
+  /**
+   * Completes what a crash interrupted, so that both files can be read. Changes no data.
+   *
+   * @throws LogException.Corrupt if a restore through the link may have left an outdated WAL
+   */
+  public void recover() throws LogException {
+    checkWal();
+    try {
+      for (Path file : List.of(target(named), target(staging))) {
+        if (Files.exists(with(file, "-journal")) && !ReadOnlyFile.isMissing(file)) {
+          try (Connection connection = connect(file)) {
+            // The first read rolls back an interrupted transaction.
+            var _ = ReadOnlyFile.kine(connection);
+          }
+        }
+      }
+      if (Files.notExists(staging)) {
+        publishLink();
+      }
+      linkWal();
+    } catch (IOException | SQLException e) {
+      throw new LogException.Unavailable("recovering " + named + ": " + e, e);
+    }
+  }
+
+  /**
+   * A restore deletes the WAL and then overwrites the database. Under the staging file's name, that
+   * deletes only the link to the WAL, and SQLite would apply the real one to the backup.
+   */
+  private void checkWal() throws LogException.Corrupt {
+    Path wal = with(target(named), WAL);
+    Path link = with(staging, WAL);
+    if (isLinked()
+        && Files.notExists(link, LinkOption.NOFOLLOW_LINKS)
+        && wal.toFile().length() > 0) {
+      throw new LogException.Corrupt(
+          ("%s was deleted, but it was only a link to %s. If you have restored a backup to %s,"
+                  + " delete that WAL too. Otherwise delete the link %s, and keep the WAL")
+              .formatted(link, wal, staging, staging),
+          null);
+    }
+  }
+
+  /**
+   * Empties the staging file, so that a store can be built in it.
+   *
+   * @return false if the check fails; nothing was changed then
+   */
+  public boolean clearStaging(Check check) throws LogException {
+    try (FileLock _ = FileLock.takeToReplace(target(named));
+        FileLock _ = isLinked() ? null : FileLock.takeToReplace(target(staging))) {
+      if (!check.passes()) {
+        return false;
+      }
+      Files.deleteIfExists(staging);
+      deleteCompanions(staging);
+      return true;
+    } catch (IOException e) {
+      throw new LogException.Unavailable("clearing " + staging + ": " + e, e);
+    }
+  }
+
+  /**
+   * Keeps kine's file under another name, and moves the staging file into its place.
+   *
+   * @param link whether the staging file's name must continue to lead to the store
+   * @return false if the check fails or kine has written in the meantime; nothing was moved then
+   * @throws LogException if another process has one of the files open, or a step fails. Both files'
+   *     data is intact then
+   */
+  public boolean replace(boolean link, Check check) throws LogException {
+    Path file = target(named);
+    try (FileLock _ = FileLock.takeToReplace(file);
+        FileLock _ = FileLock.takeToReplace(target(staging))) {
+      if (Files.exists(file) && !Files.isWritable(file)) {
+        // Only a writer can lock the file against a running kine.
+        throw new AccessDeniedException(file.toString(), null, "the file is not writable");
+      }
+      KineSummary before = ReadOnlyFile.findKine(file);
+      boolean isCopy = ReadOnlyFile.findStore(file, List.of()) != null && before == null;
+      if (!check.passes()) {
+        return false;
+      }
+      // Closing the connection leaves the whole store in one file.
+      exclusive(target(staging)).close();
+      if (ReadOnlyFile.isMissing(file)) {
+        swap(file, false, link);
+        return true;
+      }
+      if (before != null) {
+        exposeRunningKine(file);
+      }
+      try (Connection kine = exclusive(file)) {
+        // A process that hasn't read yet holds no lock, and would open the store's WAL as its own.
+        if (OpenFiles.isOpenElsewhere(file)) {
+          throw inUse(file, new FileSystemException(file.toString()));
+        }
+        boolean unchanged = Objects.equals(before, ReadOnlyFile.kine(kine));
+        if (unchanged) {
+          swap(file, !isCopy, link);
+        }
+        return unchanged;
+      }
+    } catch (IOException | SQLException e) {
+      throw new LogException.Unavailable("moving the store into " + named + ": " + e, e);
+    }
+  }
+
+  private void swap(Path file, boolean keep, boolean link) throws IOException {
+    if (link && !Files.isSymbolicLink(pendingLink)) {
+      Files.createSymbolicLink(pendingLink, named.getFileName());
+      sync(pendingLink);
+    }
+    if (keep) {
+      keep(file);
+    }
+    // SQLite would apply a leftover WAL to the store.
+    deleteCompanions(file);
+    moveStaging(file);
+    publishLink();
+    linkWal();
+    Files.deleteIfExists(with(staging, FileLock.SUFFIX));
+  }
+
+  /**
+   * A second name takes no space, which matters because a bloated file may have filled the disk.
+   */
+  private void keep(Path file) throws IOException {
+    int number = newestKept() + 1;
+    if (number > 1 && Files.isSameFile(kept(number - 1), file)) {
+      return;
+    }
+    try {
+      Files.createLink(kept(number), file);
+      sync(file);
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      rename(file, kept(number));
+    }
+  }
+
+  private void moveStaging(Path file) throws IOException {
+    Path next = with(file, ".new");
+    if (Files.isSymbolicLink(staging)) {
+      // The store stays on the volume that its operator chose.
+      Files.deleteIfExists(next);
+      rename(Files.createSymbolicLink(next, target(staging)), file);
+      return;
+    }
+    try {
+      rename(staging, file);
+    } catch (AtomicMoveNotSupportedException e) {
+      // The named file is a link to another file system.
+      Files.copy(staging, next, StandardCopyOption.REPLACE_EXISTING);
+      try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+      rename(next, file);
+      Files.delete(staging);
+    }
+  }
+
+  private void publishLink() throws IOException {
+    if (Files.isSymbolicLink(pendingLink)) {
+      rename(pendingLink, staging);
+    }
+  }
+
+  /** Litestream and copies of a running store derive the WAL's name from the link's. */
+  private void linkWal() throws IOException {
+    Path wal = with(staging, WAL);
+    if (!isLinked() && Files.isSymbolicLink(wal)) {
+      Files.delete(wal);
+    } else if (isLinked() && Files.notExists(wal, LinkOption.NOFOLLOW_LINKS)) {
+      Path directory = target(wal).getParent();
+      Files.createSymbolicLink(wal, requireNonNull(directory).relativize(with(target(named), WAL)));
+    }
+  }
+
+  /**
+   * An idle connection holds a lock only in WAL mode. In any other mode, a running kine would go
+   * unnoticed, and would later open the store's WAL as its own.
+   */
+  private static void exposeRunningKine(Path file) throws SQLException, IOException {
+    try (Connection connection = connect(file);
+        Statement statement = connection.createStatement()) {
+      if (DatabaseFile.isWal(statement)) {
+        return;
+      }
+      statement.execute("PRAGMA journal_mode = WAL");
+    }
+    try {
+      Thread.sleep(KINE_POLLS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  /**
+   * Locks a file against all other connections, and moves its WAL into it. SQLite leaves WAL mode
+   * only if no other connection has the file open.
+   */
+  private static Connection exclusive(Path file) throws SQLException, LogException {
+    Connection connection = connect(file);
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("PRAGMA journal_mode = DELETE");
+      statement.executeUpdate("BEGIN EXCLUSIVE");
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      if (SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_BUSY.code) {
+        throw inUse(file, e);
+      }
+      throw ReadOnlyFile.translate(e, "locking " + file);
+    }
+  }
+
+  private static LogException inUse(Path file, Exception cause) {
+    return new LogException.Unavailable(
+        "another process has "
+            + file
+            + " open, such as kine or Litestream. Stop it, and start Rowan again",
+        cause);
+  }
+
+  private static Connection connect(Path file) throws SQLException {
+    SQLiteConfig config = new SQLiteConfig();
+    config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
+    config.enableFullSync(true);
+    config.resetOpenMode(SQLiteOpenMode.CREATE);
+    return config.createConnection("jdbc:sqlite:" + file);
+  }
+
+  private static void deleteCompanions(Path database) throws IOException {
+    for (String suffix : COMPANIONS) {
+      Files.deleteIfExists(with(database, suffix));
+    }
+  }
+
+  private void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    sync(to);
+  }
+
+  /** Makes the changes of a file's directory durable. */
+  private void sync(Path file) throws IOException {
+    try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
+      directory.force(true);
+    }
+    afterStep.run();
+  }
+
+  /** Resolves symbolic links, also those whose target is missing. */
+  private static Path target(Path name) {
+    Path file = name.toAbsolutePath();
+    try {
+      for (int i = 0; i < LINKS_MAX && Files.isSymbolicLink(file); i++) {
+        file = file.resolveSibling(Files.readSymbolicLink(file));
+      }
+      Path directory = file.getParent();
+      return directory == null ? file : directory.toRealPath().resolve(file.getFileName());
+    } catch (IOException e) {
+      // The directory is missing or unreadable, which opening the file reports.
+      return file;
+    }
+  }
+
+  private static Path with(Path file, String suffix) {
+    return file.resolveSibling(file.getFileName() + suffix);
+  }
+}

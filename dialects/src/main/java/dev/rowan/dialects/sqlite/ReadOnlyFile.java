@@ -1,0 +1,146 @@
+package dev.rowan.dialects.sqlite;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.dialects.KineSummary;
+import dev.rowan.dialects.KineTable;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.Schema;
+import dev.rowan.dialects.StoreSummary;
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteDataSource;
+import org.sqlite.SQLiteErrorCode;
+
+/** Reads a SQLite file of Rowan's or of kine's without changing it, and without Rowan's lock. */
+public final class ReadOnlyFile {
+  private static final int BUSY_TIMEOUT_MILLIS = 5_000;
+
+  private ReadOnlyFile() {}
+
+  private interface Read<T> {
+    @Nullable T from(Connection connection) throws SQLException, LogException;
+  }
+
+  /** Returns null if the file is missing, is another program's, or has a new, empty store. */
+  public static @Nullable StoreSummary findStore(Path file, List<String> buckets)
+      throws LogException {
+    return isMissing(file)
+        ? null
+        : read(file, "looking for a store in ", connection -> store(file, connection, buckets));
+  }
+
+  private static @Nullable StoreSummary store(
+      Path file, Connection connection, List<String> buckets) throws SQLException, LogException {
+    try (Statement statement = connection.createStatement()) {
+      if (DatabaseFile.number(statement, "PRAGMA application_id") != FileOwner.APPLICATION_ID) {
+        return null;
+      }
+      int version = Schema.ofTables(DatabaseFile.number(statement, "PRAGMA user_version"));
+      if (Schema.behind(version, Schema.LOG, file.toString())) {
+        return null;
+      }
+      boolean ofMember = !SqliteReader.note(statement).isEmpty();
+      try (ResultSet head = statement.executeQuery("SELECT cluster_id FROM head")) {
+        long clusterId = head.next() ? head.getLong(1) : 0;
+        return StoreSummary.read(connection, Sql.sqlite(), buckets, clusterId, ofMember);
+      }
+    }
+  }
+
+  /** Counts the live keys of a store. */
+  public static long countKeys(Path file) throws LogException {
+    Read<Long> count = connection -> Sql.sqlite().number(connection, Rendered.COUNT_KEYS);
+    return requireNonNull(read(file, "counting the keys in ", count));
+  }
+
+  /** Returns null if the file or kine's table is missing. */
+  public static @Nullable KineSummary findKine(Path file) throws LogException {
+    return isMissing(file) ? null : read(file, "looking for kine's table in ", ReadOnlyFile::kine);
+  }
+
+  static @Nullable KineSummary kine(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      return KineGuard.has(statement, "table", "kine")
+          ? KineSummary.read(connection, Sql.sqlite())
+          : null;
+    }
+  }
+
+  /**
+   * Opens kine's table.
+   *
+   * @throws LogException if the file or its table is missing
+   */
+  public static KineTable openKine(Path file) throws LogException {
+    if (findKine(file) == null && findStore(file, List.of()) != null) {
+      String message = file + " is a store of Rowan's, not of kine's: use rowan copy";
+      throw new LogException.Unavailable(message, new SQLException(message));
+    }
+    return KineTable.ofFile(source(file), Sql.sqlite(), file.toString(), ReadOnlyFile::translate);
+  }
+
+  /** An empty file is never opened, because SQLite would delete a WAL next to it. */
+  static boolean isMissing(Path file) {
+    return !Files.isRegularFile(file) || file.toFile().length() == 0;
+  }
+
+  private static <T> @Nullable T read(Path file, String doing, Read<T> read) throws LogException {
+    try (Connection connection = untouched(file).getConnection()) {
+      connection.setAutoCommit(false);
+      return read.from(connection);
+    } catch (IOException e) {
+      throw new LogException.Unavailable(doing + file + ": " + e, e);
+    } catch (SQLException e) {
+      throw translate(e, doing + file);
+    }
+  }
+
+  /**
+   * Even a reader leaves two files next to a database in WAL mode. SQLite creates none for an
+   * immutable database, and a database without a journal is complete in its own file.
+   */
+  private static SQLiteDataSource untouched(Path file) throws IOException {
+    Path real = file.toRealPath();
+    SQLiteDataSource source = source(file);
+    if (Files.notExists(Path.of(real + "-wal")) && Files.notExists(Path.of(real + "-journal"))) {
+      source.setUrl("jdbc:sqlite:" + real.toUri() + "?immutable=1");
+    }
+    return source;
+  }
+
+  private static SQLiteDataSource source(Path file) {
+    SQLiteConfig config = new SQLiteConfig();
+    config.setReadOnly(true);
+    // There may be no temporary folder. The queries sort only keys.
+    config.setTempStore(SQLiteConfig.TempStore.MEMORY);
+    config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
+    SQLiteDataSource source = new SQLiteDataSource(config);
+    source.setUrl("jdbc:sqlite:" + file.toAbsolutePath());
+    return source;
+  }
+
+  /** A missing table isn't damage in the file of another program. */
+  static LogException translate(SQLException e, String doing) {
+    boolean notOpened = SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_CANTOPEN.code;
+    return new LogException.Unavailable(
+        doing
+            + ": "
+            + e.getMessage()
+            + (notOpened
+                ? ". It has to be there, and its folder to be one that this user may write to: SQLite"
+                    + " keeps a file beside it. Copy it there, with its -wal"
+                : ""),
+        e);
+  }
+}

@@ -1,0 +1,315 @@
+package dev.rowan.server.start;
+
+import dev.rowan.backup.snapshot.RestoredEtcd;
+import dev.rowan.backup.transfer.KineImport;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.sqlite.KineFile;
+import dev.rowan.server.start.Finding.EtcdData;
+import dev.rowan.server.start.Finding.Foreign;
+import dev.rowan.server.start.Finding.KineData;
+import dev.rowan.server.start.Finding.RowanStore;
+import dev.rowan.server.start.Finding.Unreadable;
+import dev.rowan.server.start.StartFlags.Role;
+import dev.rowan.server.start.StartPlan.CopySource;
+import dev.rowan.server.start.StartPlan.DataElsewhere;
+import dev.rowan.server.start.StartPlan.Doubt;
+import dev.rowan.server.start.StartPlan.ImportEtcd;
+import dev.rowan.server.start.StartPlan.ImportKine;
+import dev.rowan.server.start.StartPlan.Inaccessible;
+import dev.rowan.server.start.StartPlan.NotMember;
+import dev.rowan.server.start.StartPlan.NotOwner;
+import dev.rowan.server.start.StartPlan.Refuse;
+import dev.rowan.server.start.StartPlan.ReplaceKineFile;
+import dev.rowan.server.start.StartPlan.RestoreArchive;
+import dev.rowan.server.start.StartPlan.Serve;
+import dev.rowan.server.start.StartPlan.StartEmpty;
+import dev.rowan.server.start.StartPlan.TwoCandidates;
+import dev.rowan.store.model.Origin;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which data a start serves, in every mode. The plan depends only on the survey and the
+ * flags. It keeps three rules:
+ *
+ * <ol>
+ *   <li>No store starts empty next to other data, unless {@code --begin-empty} says so.
+ *   <li>If two locations could hold the current data, and nothing proves which one does, the start
+ *       is refused. Revisions of different stores prove nothing, and neither do file times.
+ *   <li>No plan overwrites data that exists only once.
+ * </ol>
+ */
+final class Planner {
+  private final Survey survey;
+  private final StartFlags flags;
+
+  private Planner(Survey survey, StartFlags flags) {
+    this.survey = survey;
+    this.flags = flags;
+  }
+
+  static StartPlan plan(Survey survey, StartFlags flags) {
+    return new Planner(survey, flags).plan();
+  }
+
+  /** The directory of etcdutl's restore that a start imports; null if there is none. */
+  static @Nullable RestoredEtcd pendingRestore(Survey survey, boolean beginEmpty) {
+    EtcdData etcd = survey.etcd();
+    boolean hasStore =
+        survey.named() != null || survey.displaced() != null || survey.memberDirectory();
+    return etcd == null || hasStore || beginEmpty ? null : etcd.restored();
+  }
+
+  /**
+   * The origin that a store must record once it is served next to kine's table; null if it has the
+   * right one. The operator's choice then applies until a client writes to that table again.
+   */
+  static @Nullable Origin originToRecord(Survey survey, StartFlags flags, long revision) {
+    KineData kine = survey.kineAt(survey.kineEndpoint());
+    if (!flags.replacesKine()
+        || flags.role() != Role.SERVER
+        || kine == null
+        || !kine.hasClientData()
+        || (kine.equals(survey.kineInFile()) && survey.displaced() == null)) {
+      return null;
+    }
+    Finding store = survey.displaced() != null ? survey.displaced() : survey.named();
+    Origin origin = store instanceof RowanStore found ? found.origin() : null;
+    boolean current =
+        origin != null
+            && kine.equals(survey.source())
+            && kine.newestPut() <= origin.revision()
+            && origin.revision() <= kine.revision();
+    return current ? null : KineImport.origin(kine.location(), kine.revision(), revision);
+  }
+
+  private StartPlan plan() {
+    Finding named = survey.named();
+    if (survey.displaced() instanceof Unreadable(Endpoint location, LogException cause)) {
+      return new Inaccessible(location, cause);
+    }
+    if (survey.displaced() instanceof RowanStore displaced) {
+      if (named instanceof RowanStore store && !store.isCopyOf(displaced)) {
+        return new TwoCandidates(store, displaced, Doubt.UNRELATED);
+      }
+      if (flags.replacesKine()) {
+        return displaced(displaced);
+      }
+    }
+    if (named instanceof RowanStore store) {
+      Refuse doubt = doubt(store);
+      return doubt != null ? doubt : serve(store);
+    }
+    if (named != null) {
+      // Opening either recovers the store or explains the failure. The plan is then checked again.
+      return new Serve(survey.endpoint(), "the flags name it", List.of());
+    }
+    return withoutStore();
+  }
+
+  /** Plans for a store in place of kine that is not at the endpoint. */
+  private StartPlan displaced(RowanStore store) {
+    if (isOutdatedImport(store)) {
+      return new ImportKine(survey.endpoint(), store.location());
+    }
+    Refuse doubt = doubt(store);
+    if (doubt != null) {
+      return doubt;
+    }
+    if (store.location() instanceof Endpoint.Server) {
+      return serve(store);
+    }
+    LogException failure =
+        survey.named() instanceof Unreadable file ? file.cause() : survey.moveFailure();
+    if (failure == null) {
+      return new ReplaceKineFile(store);
+    }
+    // A store that was served in the staging file stays available after an upgrade.
+    return store.wasServed() ? serve(store) : new Inaccessible(survey.endpoint(), failure);
+  }
+
+  /** An import that was never served holds nothing of its own, so it can be repeated. */
+  private boolean isOutdatedImport(RowanStore store) {
+    Origin origin = store.origin();
+    KineData kine = survey.kineInFile();
+    return !store.wasServed()
+        && !flags.ignoreNewerSource()
+        && origin != null
+        && kine != null
+        && kine.equals(survey.source())
+        && kine.revision() > origin.revision();
+  }
+
+  /** Returns why a store must not be served; null if it may. */
+  private @Nullable Refuse doubt(RowanStore store) {
+    if (store.summary().ofMember() && !store.wasServed() && !flags.isMember()) {
+      // Each member of the quorum would serve a store of its own.
+      return new NotMember(store);
+    }
+    if (!store.owner() && flags.role() != Role.MIRROR) {
+      return new NotOwner(store);
+    }
+    if (flags.ignoreNewerSource()) {
+      return null;
+    }
+    EtcdData restored = unimportedRestore(store);
+    // The manual's rollback restores into default.etcd, which is not the store's directory.
+    if (restored != null && survey.isAdjacent(restored)) {
+      return new TwoCandidates(store, restored, Doubt.RESTORED);
+    }
+    Refuse changed = changedSource(store);
+    if (changed != null) {
+      return changed;
+    }
+    Foreign rival = rival(store);
+    return rival == null ? null : new TwoCandidates(store, rival, Doubt.UNRELATED);
+  }
+
+  private @Nullable EtcdData unimportedRestore(RowanStore store) {
+    EtcdData etcd = survey.etcd();
+    if (etcd == null || etcd.restored() == null || flags.beginEmpty()) {
+      return null;
+    }
+    Origin origin = store.origin();
+    boolean imported =
+        !etcd.restoredAgain() && origin != null && origin.revision() == etcd.revision();
+    return imported ? null : etcd;
+  }
+
+  private @Nullable Refuse changedSource(RowanStore store) {
+    Origin origin = store.origin();
+    if (survey.source() instanceof RowanStore successor) {
+      return new TwoCandidates(store, successor, Doubt.SOURCE_REPLACED);
+    }
+    if (origin == null || !(survey.source() instanceof Foreign source) || source.newestPut() <= 0) {
+      return null;
+    }
+    if (source.newestPut() > origin.revision()) {
+      return new TwoCandidates(store, source, Doubt.SOURCE_NEWER);
+    }
+    // Each machine of a quorum or a shared database may keep its own copy of the source, which
+    // stopped earlier than the imported one.
+    boolean oneCopy =
+        (store.location() instanceof Endpoint.Sqlite && !flags.isMember())
+            || (source instanceof KineData kine && kine.location() instanceof Endpoint.Server);
+    return oneCopy && source.revision() < origin.revision()
+        ? new TwoCandidates(store, source, Doubt.SOURCE_OLDER)
+        : null;
+  }
+
+  /** Finds data that etcd or kine may have served instead of this store. */
+  private @Nullable Foreign rival(RowanStore store) {
+    KineData inFile = survey.kineInFile();
+    if (store.location().equals(survey.endpoint()) && isUnrelated(inFile)) {
+      return inFile;
+    }
+    // A mirror is as current as its source, whatever else exists.
+    if (flags.beginEmpty() || flags.role() == Role.MIRROR) {
+      return null;
+    }
+    KineData replaced = flags.replacesKine() ? survey.kineAt(survey.kineEndpoint()) : null;
+    if (replaced != null
+        && isUnrelated(replaced)
+        && !(store.wasServed() && store.descendsFrom(replaced))) {
+      return replaced;
+    }
+    // Data that was there at an earlier start was left behind deliberately.
+    return survey.wasAlone()
+        ? survey.adjacent().stream().filter(this::isUnrelated).findFirst().orElse(null)
+        : null;
+  }
+
+  private boolean isUnrelated(@Nullable Foreign data) {
+    return data != null && data.hasClientData() && !data.equals(survey.source());
+  }
+
+  private Serve serve(RowanStore store) {
+    Origin origin = store.origin();
+    EtcdData restored = unimportedRestore(store);
+    List<Foreign> unused;
+    if (flags.ignoreNewerSource() || flags.beginEmpty()) {
+      unused = List.of();
+    } else if (restored != null) {
+      unused = List.of(restored);
+    } else {
+      unused = origin == null ? survey.adjacent() : List.of();
+    }
+    return new Serve(store.location(), reason(origin), unused);
+  }
+
+  private String reason(@Nullable Origin origin) {
+    if (flags.ignoreNewerSource()) {
+      return "it exists, and --ignore-newer-source skips the comparison with other data";
+    }
+    if (origin == null || (flags.replacesKine() && survey.source() == null)) {
+      return "it exists, and no other data has appeared";
+    }
+    return !(survey.source() instanceof Foreign source) || source.revision() == Foreign.UNKNOWN
+        ? "it was imported from " + origin.program() + ", whose data is gone or unreadable"
+        : "it was imported from " + origin.program() + ", which has no later writes";
+  }
+
+  private StartPlan withoutStore() {
+    KineData inFile = survey.kineInFile();
+    if (inFile != null && inFile.revision() > 0 && !flags.replacesKine()) {
+      // No flag can start a store in kine's own file.
+      return new DataElsewhere(List.of(Objects.requireNonNullElse(survey.displaced(), inFile)));
+    }
+    if (survey.memberDirectory()) {
+      return new Serve(survey.endpoint(), "the member's log is next to it", List.of());
+    }
+    Endpoint target = inFile != null && flags.replacesKine() ? staging() : survey.endpoint();
+    KineData replaced = flags.replacesKine() ? survey.kineAt(survey.kineEndpoint()) : null;
+    RestoredEtcd restored = pendingRestore(survey, flags.beginEmpty());
+    if (restored != null) {
+      return otherData().size() > 1
+          ? new DataElsewhere(otherData())
+          : new ImportEtcd(restored, target);
+    }
+    if (survey.displaced() != null && !flags.beginEmpty()) {
+      return new DataElsewhere(otherData());
+    }
+    if (flags.role() == Role.MIRROR) {
+      return new CopySource(target);
+    }
+    if (flags.restoreIfEmpty() && !survey.archiveEmpty()) {
+      return new RestoreArchive(target);
+    }
+    if (flags.role() == Role.JOINING_MEMBER) {
+      return new StartEmpty(target, "the member gets its data from the quorum");
+    }
+    List<Finding> data = flags.beginEmpty() ? List.of() : otherData();
+    if (replaced != null && data.equals(List.of(replaced))) {
+      return new ImportKine(replaced.location(), target);
+    }
+    if (!data.isEmpty()) {
+      return new DataElsewhere(data);
+    }
+    if (target.equals(survey.endpoint())) {
+      return new StartEmpty(
+          target,
+          flags.beginEmpty()
+              ? "it is new, as --begin-empty asks"
+              : "it is new, and no other data exists");
+    }
+    LogException failure = survey.moveFailure();
+    return failure == null
+        ? new ReplaceKineFile(null)
+        : new Inaccessible(survey.endpoint(), failure);
+  }
+
+  /** Everything that an empty store would hide. */
+  private List<Finding> otherData() {
+    return Stream.concat(Stream.ofNullable(survey.displaced()), survey.neighbours().stream())
+        .filter(data -> !(data instanceof KineData kine && kine.revision() == 0))
+        .toList();
+  }
+
+  private Endpoint staging() {
+    return new Endpoint.Sqlite(
+        new KineFile(((Endpoint.Sqlite) survey.endpoint()).file()).staging());
+  }
+}

@@ -1,0 +1,406 @@
+package dev.rowan.server.start;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.backup.snapshot.EtcdFolder;
+import dev.rowan.dialects.KineTable;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.sqlite.KineFile;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.server.start.Finding.EtcdData;
+import dev.rowan.server.start.Finding.Foreign;
+import dev.rowan.server.start.Finding.KineData;
+import dev.rowan.server.start.Finding.RowanStore;
+import dev.rowan.server.start.Finding.Unreadable;
+import dev.rowan.server.start.StartPlan.DataElsewhere;
+import dev.rowan.server.start.StartPlan.Doubt;
+import dev.rowan.server.start.StartPlan.Inaccessible;
+import dev.rowan.server.start.StartPlan.NotMember;
+import dev.rowan.server.start.StartPlan.NotOwner;
+import dev.rowan.server.start.StartPlan.Refuse;
+import dev.rowan.server.start.StartPlan.TwoCandidates;
+import dev.rowan.store.model.Origin;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the message of a refused start, with the command for each choice. It counts the keys of
+ * the data that it lists, which reads all of them.
+ */
+final class Refusals {
+  private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
+
+  private static final String DEFAULT_TOKEN = "etcd-cluster";
+
+  private static final String OR_EMPTY = ". To begin with an empty store, add --begin-empty";
+
+  private final Survey survey;
+  private final StartFlags flags;
+  private final @Nullable QuorumConfig member;
+
+  Refusals(Survey survey, StartFlags flags, @Nullable QuorumConfig member) {
+    this.survey = survey;
+    this.flags = flags;
+    this.member = member;
+  }
+
+  String message(Refuse refusal) {
+    return switch (refusal) {
+      case DataElsewhere(List<Finding> data) -> elsewhere(data);
+      case TwoCandidates two -> twoCandidates(two);
+      case NotOwner(RowanStore store) ->
+          store.location()
+              + (member == null
+                  ? " follows another store, or is frozen. Start Rowan with --follow. Only rowan switch makes it the owner"
+                  : " follows another store, and a quorum cannot. Start it with --follow and without --initial-cluster, run rowan switch, and grow it into a quorum afterwards");
+      case NotMember(RowanStore store) ->
+          store.location()
+              + " was restored for a member of a quorum, but its directory doesn't name the members."
+              + " Start it once with the --name, --initial-cluster and --initial-cluster-token of"
+              + " the restore";
+      case Inaccessible(Endpoint location, LogException cause) -> explain(cause, location);
+    };
+  }
+
+  /**
+   * Adds advice for a member that cannot join and has etcd's data: the other members may be etcd
+   * servers too, or this one may be the only member.
+   */
+  String failedJoin(String failure, EtcdData etcd) {
+    String moving =
+        survey.endpoint() instanceof Endpoint.Sqlite(Path file) && Files.exists(file)
+            ? "To begin a quorum with the data,"
+            : hidden(etcd) + ". Then";
+    return "%s. %s start Rowan without --initial-cluster-state=existing".formatted(failure, moving);
+  }
+
+  private String elsewhere(List<Finding> data) {
+    boolean mayBeginEmpty = flags.replacesKine() || survey.kineInFile() == null;
+    String message = data.stream().map(this::hidden).collect(Collectors.joining(". "));
+    if (data.size() > 1) {
+      message =
+          "several locations could hold the store, and Rowan cannot tell which is current: %s. %s"
+              .formatted(
+                  data.stream().map(Refusals::describe).collect(Collectors.joining("; ")), message);
+    }
+    return message + (mayBeginEmpty ? OR_EMPTY : "");
+  }
+
+  /** Names data that an empty store would hide, and says how to use it. */
+  private String hidden(Finding data) {
+    return switch (data) {
+      case EtcdData etcd ->
+          "%s has the data of an etcd.%s To move it, %s"
+              .formatted(etcd.directory(), owner(etcd.directory()), importing(etcd));
+      case KineData kine ->
+          "%s has the data of a kine. To move it, %s".formatted(kine.location(), importing(kine));
+      case RowanStore store ->
+          "%s has a store already. To use it, %s".formatted(store.location(), naming(store));
+      case Unreadable(Endpoint location, LogException cause) ->
+          "%s may have data, but cannot be read: %s".formatted(location, explain(cause, location));
+    };
+  }
+
+  private String twoCandidates(TwoCandidates two) {
+    RowanStore store = two.store();
+    Finding other = two.other();
+    String both =
+        "%s. The candidates are %s, and %s".formatted(cause(two), describe(store), describe(other));
+    if (other instanceof RowanStore second && two.doubt() == Doubt.UNRELATED) {
+      return store.location() instanceof Endpoint.Server
+          ? both + ". To choose, add the name of its database to the endpoint"
+          : "%s. To use the first, run: %s. To use the second, run: %s. Then start Rowan again"
+              .formatted(both, setAside(second) + linking(second, store), setAside(store));
+    }
+    return ("%s. To use the first, add --ignore-newer-source, or set"
+            + " ETCD_IGNORE_NEWER_SOURCE=true. To use the other data, %s")
+        .formatted(both, usingInstead(other, store));
+  }
+
+  private String cause(TwoCandidates two) {
+    RowanStore store = two.store();
+    return switch (two.doubt()) {
+      case SOURCE_NEWER ->
+          sinceImport(two)
+              + (store.summary().revision() > requireNonNull(store.origin()).imported()
+                  ? ". Both were written to since, and their changes cannot be merged"
+                  : ". The store lacks what was written there since");
+      case SOURCE_OLDER -> sinceImport(two) + ". It may have been restored from a backup";
+      case SOURCE_REPLACED ->
+          "this store was imported from %s, which has a store of its own now"
+              .formatted(location(two.other()));
+      case RESTORED ->
+          location(two.other())
+              + " has a restored etcd's data, but Rowan has another store already";
+      case UNRELATED ->
+          two.other() instanceof RowanStore
+              ? "%s and %s both have a store".formatted(location(two.other()), store.location())
+              : "two locations could hold the store, and Rowan cannot tell which is current";
+    };
+  }
+
+  private static String sinceImport(TwoCandidates two) {
+    Origin origin = requireNonNull(two.store().origin());
+    return "this store was imported from the %s in %s at revision %d, and that is at revision %d now"
+        .formatted(
+            origin.program(),
+            location(two.other()),
+            origin.revision(),
+            ((Foreign) two.other()).revision());
+  }
+
+  /** The steps that replace a store with the data of etcd or kine. */
+  private String usingInstead(Finding data, RowanStore store) {
+    if (data instanceof RowanStore successor) {
+      return naming(successor);
+    }
+    if (store.location() instanceof Endpoint.Server) {
+      return "delete Rowan's tables (head, instance, log, meta, store, rowan_schema_history, and if"
+          + " it kept a history: history, history_state, history_value, moment), and import again"
+          + withoutRestore();
+    }
+    Path file = file(store.location());
+    if (data instanceof KineData kine && kine.location().equals(store.location())) {
+      Path moved = unusedDirectory(file).resolve(file.getFileName());
+      return "run: %s && rowan import --from kine:sqlite://%s %s"
+          .formatted(setAside(store), quoted(moved), target(file));
+    }
+    String everyMember = member == null ? "" : "on every member, ";
+    boolean automatic =
+        (data instanceof EtcdData etcd && etcd.restored() != null && etcd.equals(survey.etcd()))
+            || (flags.replacesKine() && data.equals(survey.kineAt(survey.kineEndpoint())));
+    String next =
+        automatic || !(data instanceof Foreign foreign) ? "start Rowan again" : importing(foreign);
+    return "%srun: %s. Then %s%s"
+        .formatted(everyMember, setAside(store), next, automatic ? withoutRestore() : "");
+  }
+
+  /** The next start would otherwise restore the same archive again. */
+  private String withoutRestore() {
+    return flags.restoreIfEmpty()
+        ? ", without --restore-if-empty and with a new prefix in --backup-url"
+        : "";
+  }
+
+  /** The command that moves a SQLite store's files into a new directory. */
+  private String setAside(RowanStore store) {
+    Path file = file(store.location());
+    List<Path> files = new ArrayList<>(KineFile.withCompanions(file));
+    if (member != null
+        && store.location().equals(survey.endpoint())
+        && Files.exists(member.folder())) {
+      files.add(member.folder().toAbsolutePath());
+    }
+    String directory = quoted(unusedDirectory(file));
+    return "mkdir %s && mv %s %s"
+        .formatted(
+            directory,
+            files.stream().map(Refusals::quoted).collect(Collectors.joining(" ")),
+            directory);
+  }
+
+  /** The commands that keep backup jobs working which name a store that was set aside. */
+  private static String linking(RowanStore former, RowanStore store) {
+    Path link = file(former.location());
+    Path target = requireNonNull(file(store.location()).getFileName());
+    return Stream.of("", "-wal")
+        .map(suffix ->
+            " && ln -s %s %s"
+                .formatted(quoted(Path.of(target + suffix)), quoted(Path.of(link + suffix))))
+        .collect(Collectors.joining());
+  }
+
+  private static Path unusedDirectory(Path file) {
+    int number = 1;
+    while (Files.exists(file.resolveSibling("unused-" + number))) {
+      number++;
+    }
+    return file.resolveSibling("unused-" + number);
+  }
+
+  private static String naming(RowanStore store) {
+    return store.location() instanceof Endpoint.Sqlite
+        ? "start Rowan with --endpoint sqlite://" + quoted(file(store.location()))
+        : "add the database's name to the endpoint";
+  }
+
+  private String importing(Foreign data) {
+    return switch (data) {
+      case EtcdData etcd -> importing(etcd);
+      case KineData kine -> importing(kine);
+    };
+  }
+
+  private String importing(EtcdData etcd) {
+    // If etcd's log is elsewhere, only the user knows where.
+    String source =
+        quoted(etcd.directory()) + (EtcdFolder.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "");
+    if (member == null) {
+      return "run: rowan import --from %s %s".formatted(source, target(importTarget()));
+    }
+    String members =
+        member.members().stream()
+            .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
+            .collect(Collectors.joining(","));
+    return "run%s: rowan restore %s %s --name %s --initial-cluster %s%s"
+        .formatted(
+            member.members().size() == 1 ? "" : " (all members from one copy of this directory)",
+            source,
+            target(importTarget()),
+            member.name(),
+            members,
+            hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN");
+  }
+
+  private String importing(KineData kine) {
+    String command = "stop kine and run: rowan import --from kine:";
+    if (kine.location() instanceof Endpoint.Server) {
+      // Only the user knows the whole URL, with the password.
+      return command + " --endpoint URL. URL is the endpoint of this server";
+    }
+    command += "sqlite://" + quoted(file(kine.location()));
+    if (survey.endpoint() instanceof Endpoint.Server) {
+      return command + " --endpoint URL. URL is the endpoint of this server";
+    }
+    command += " " + target(importTarget());
+    if (survey.kineInFile() != null && !flags.replacesKine()) {
+      command += ". Then start Rowan with that --endpoint";
+    }
+    return member == null || member.members().size() == 1
+        ? command
+        : command
+            + ". Do that on one member, start it with only its own name in --initial-cluster, and"
+            + " add the others with etcdctl member add";
+  }
+
+  /** A store cannot be imported into kine's own file. */
+  private Path importTarget() {
+    Path file = file(survey.endpoint());
+    return survey.kineInFile() == null ? file : new KineFile(file).staging();
+  }
+
+  /** The ids of the first members follow from their URLs and the token. */
+  private static boolean hasDefaultToken(QuorumConfig quorum) {
+    return quorum.members().stream()
+        .allMatch(one ->
+            one.id()
+                == MemberIds.first(
+                    one.peerUrls().stream().map(Object::toString).toList(), DEFAULT_TOKEN));
+  }
+
+  private static String describe(Finding data) {
+    return switch (data) {
+      case RowanStore store ->
+          "Rowan's store in %s (%s)"
+              .formatted(location(data), size(data, store.summary().revision()));
+      case KineData kine ->
+          "kine's table in %s (%s)".formatted(location(data), size(data, kine.revision()));
+      case EtcdData etcd ->
+          "etcd's data in %s (%s)".formatted(location(data), size(data, etcd.revision()));
+      case Unreadable _ -> location(data) + " (unreadable)";
+    };
+  }
+
+  private static String size(Finding data, long revision) {
+    if (revision == Foreign.UNKNOWN) {
+      return "unreadable";
+    }
+    try {
+      long keys = countKeys(data);
+      return "%d %s at revision %d".formatted(keys, keys == 1 ? "key" : "keys", revision);
+    } catch (LogException | IOException e) {
+      LOG.debug("the keys cannot be counted", e);
+      return "an unknown number of keys at revision " + revision;
+    }
+  }
+
+  private static long countKeys(Finding data) throws LogException, IOException {
+    return switch (data) {
+      case RowanStore store -> store.location().countKeys();
+      case EtcdData etcd -> EtcdFolder.countKeys(etcd.directory());
+      case KineData kine -> {
+        try (KineTable table = kine.location().openKine()) {
+          yield table.countKeys();
+        }
+      }
+      case Unreadable unreadable -> throw unreadable.cause();
+    };
+  }
+
+  static String location(Finding data) {
+    return switch (data) {
+      case RowanStore store -> store.location().toString();
+      case KineData kine -> kine.location().toString();
+      case EtcdData etcd -> etcd.directory().toString();
+      case Unreadable unreadable -> unreadable.location().toString();
+    };
+  }
+
+  /**
+   * Explains why a database cannot be used. The images of etcd and kine run as other users than
+   * Rowan's, and their volumes belong to those users.
+   */
+  static String explain(LogException failure, Endpoint location) {
+    String owner = location instanceof Endpoint.Sqlite(Path file) ? owner(file) : "";
+    if (owner.isEmpty() && failure.getCause() instanceof AccessDeniedException denied) {
+      owner = owner(Path.of(denied.getFile()));
+    }
+    return failure.getMessage() + (owner.isEmpty() ? "" : "." + owner);
+  }
+
+  /**
+   * A sentence that names a file's owner; empty if this process may write to it.
+   *
+   * @param file if it is missing, its directory is examined instead
+   */
+  private static String owner(Path file) {
+    Path place = file.toAbsolutePath();
+    Path above = place.getParent();
+    while (above != null && !Files.exists(place)) {
+      place = above;
+      above = above.getParent();
+    }
+    try {
+      Object owner = Files.getAttribute(place, "unix:uid");
+      // A container's user may have no name.
+      Path process = Path.of("/proc/self");
+      Object self =
+          Files.exists(process)
+              ? Files.getAttribute(process, "unix:uid")
+              : System.getProperty("user.name");
+      return owner.equals(self) || Files.isWritable(place)
+          ? ""
+          : " %s belongs to user %s: start Rowan as that user, or give it to user %s."
+              .formatted(place, owner, self);
+    } catch (IOException | UnsupportedOperationException e) {
+      LOG.debug("the owner of a file is unknown", e);
+      return "";
+    }
+  }
+
+  private static Path file(Endpoint sqlite) {
+    return ((Endpoint.Sqlite) sqlite).file().toAbsolutePath().normalize();
+  }
+
+  private static String target(Path file) {
+    return file.endsWith(Endpoint.DEFAULT_FILE)
+        ? "--data-dir " + quoted(requireNonNull(file.getParent()))
+        : "--endpoint sqlite://" + quoted(file);
+  }
+
+  private static String quoted(Path path) {
+    String text = path.toString();
+    return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+}

@@ -1,0 +1,411 @@
+package dev.rowan.server.start;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.api.http.StartPages;
+import dev.rowan.api.http.StartPages.Stage;
+import dev.rowan.backup.continuous.EmptyStoreRestore;
+import dev.rowan.backup.snapshot.RestoredEtcd;
+import dev.rowan.backup.transfer.EtcdRestore;
+import dev.rowan.backup.transfer.KineImport;
+import dev.rowan.backup.transfer.KineImport.Takeover;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.Outages;
+import dev.rowan.dialects.StoreSummary;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.sqlite.KineFile;
+import dev.rowan.dialects.sqlite.KineGuard;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.server.config.Flag;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.start.Finding.EtcdData;
+import dev.rowan.server.start.Finding.Foreign;
+import dev.rowan.server.start.Finding.RowanStore;
+import dev.rowan.server.start.Finding.Unreadable;
+import dev.rowan.server.start.StartPlan.CopySource;
+import dev.rowan.server.start.StartPlan.Fill;
+import dev.rowan.server.start.StartPlan.ImportEtcd;
+import dev.rowan.server.start.StartPlan.ImportKine;
+import dev.rowan.server.start.StartPlan.Open;
+import dev.rowan.server.start.StartPlan.Refuse;
+import dev.rowan.server.start.StartPlan.ReplaceKineFile;
+import dev.rowan.server.start.StartPlan.RestoreArchive;
+import dev.rowan.server.start.StartPlan.Serve;
+import dev.rowan.server.start.StartPlan.StartEmpty;
+import dev.rowan.store.Store;
+import dev.rowan.store.model.Origin;
+import dev.rowan.store.request.Command;
+import dev.rowan.telemetry.logging.OutageLog;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the {@link StartPlan} of a server, in every mode. Used by the thread that starts the
+ * server.
+ *
+ * <p>A survey takes no lock, so another process may change what it found. Each step therefore
+ * checks again: a fill commits only into an empty store, and both a replacement of kine's file and
+ * an opened store are planned once more while their locks are held.
+ *
+ * <p>The start waits indefinitely for an unavailable database server, because a supervisor would
+ * only restart the process, with growing delays. Errors that need an operator, such as a wrong
+ * password, fail the start.
+ */
+public final class Startup {
+  private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
+
+  /** Pause between two attempts to reach a database server, an archive or a source. */
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  /** The longest start has four steps. Further ones are repetitions that other processes cause. */
+  private static final int STEPS_MAX = 12;
+
+  private final ServerConfig config;
+  private final @Nullable QuorumConfig member;
+  private final StartPages pages;
+  private final CompletableFuture<Void> stopAsked;
+  private final StartFlags flags;
+  private final Surveyor surveyor;
+
+  /** How this start has filled the store; null if it hasn't. */
+  private @Nullable String filled;
+
+  /** The steps that differ between the modes of a server. */
+  public interface Opener {
+    /** Locks and loads a store, and creates it if it is missing. The store is not started yet. */
+    Store open(Endpoint store) throws LogException, StartException;
+  }
+
+  /** Makes the first copy of a mirror. */
+  public interface Copier {
+    /** Returns false if the source doesn't answer. */
+    boolean attempt(Endpoint target) throws LogException, StartException;
+  }
+
+  /**
+   * Prepares a start.
+   *
+   * @param member null unless the server is a member of a quorum
+   * @param pages show what the start waits for
+   */
+  public Startup(
+      ServerConfig config,
+      @Nullable QuorumConfig member,
+      StartPages pages,
+      CompletableFuture<Void> stopAsked) {
+    this.config = config;
+    this.member = member;
+    this.pages = pages;
+    this.stopAsked = stopAsked;
+    flags = StartFlags.of(config, member);
+    surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
+  }
+
+  /** Counts the members in the directory of etcdutl's restore; 0 unless the start imports one. */
+  public static int restoredMembers(ServerConfig config) throws StartException {
+    try {
+      Survey survey = new Surveyor(config.endpoint(), config.kine().endpoint(), false).survey();
+      RestoredEtcd restored = Planner.pendingRestore(survey, config.isOn(Flag.BEGIN_EMPTY));
+      return restored == null ? 0 : restored.members().size();
+    } catch (LogException e) {
+      throw new StartException(Refusals.explain(e, config.endpoint()), e);
+    }
+  }
+
+  /**
+   * Returns the store to serve, which is not started yet.
+   *
+   * @param copier null without {@code --follow}
+   */
+  public Store run(Opener opener, @Nullable Copier copier) throws StartException {
+    boolean remote = config.endpoint() instanceof Endpoint.Server;
+    OutageLog outage = new OutageLog("start", System::nanoTime);
+    while (true) {
+      if (remote) {
+        pages.reached(Stage.DATABASE);
+      }
+      try {
+        Store store = attempt(opener, copier);
+        outage.over();
+        return store;
+      } catch (LogException e) {
+        if (!remote || stopAsked.isDone() || !Outages.mayPass(e)) {
+          throw new StartException(Refusals.explain(e, config.endpoint()), e);
+        }
+        outage.failed(e);
+      }
+      pause("database");
+    }
+  }
+
+  private Store attempt(Opener opener, @Nullable Copier copier)
+      throws LogException, StartException {
+    if (flags.replacesKine() && config.endpoint() instanceof Endpoint.Sqlite) {
+      kineFile().recover();
+    }
+    for (int step = 0; step < STEPS_MAX; step++) {
+      Survey survey = surveyor.survey();
+      switch (Planner.plan(survey, flags)) {
+        case Refuse refusal -> throw refuse(survey, refusal);
+        case Fill fill -> fill(survey, fill, copier);
+        case ReplaceKineFile replace -> replaceKineFile(replace);
+        case Open open -> {
+          Store store = open(survey, open, opener);
+          if (store != null) {
+            return store;
+          }
+        }
+      }
+    }
+    throw new StartException(
+        "the data at %s keeps changing during the start: stop the other processes that use it"
+            .formatted(config.endpoint()));
+  }
+
+  private StartException refuse(Survey survey, Refuse refusal) {
+    return new StartException(new Refusals(survey, flags, member).message(refusal));
+  }
+
+  /** Returns null if the plan is no longer the right one once the store is locked. */
+  private @Nullable Store open(Survey survey, Open plan, Opener opener)
+      throws LogException, StartException {
+    checkNames(plan.store());
+    if (plan instanceof StartEmpty) {
+      AloneMark.clear(survey.endpoint());
+    }
+    Store store = load(survey, plan, opener);
+    Survey locked;
+    StartPlan checked;
+    boolean confirmed = false;
+    try {
+      locked = surveyor.survey(survey, plan.store(), store);
+      checked = Planner.plan(locked, flags);
+      if (checked instanceof Open open && open.store().equals(plan.store())) {
+        protect(locked, open.store(), store.head().clusterId());
+        recordOrigin(locked, store);
+        report(locked, plan instanceof StartEmpty && member != null ? plan : open, store);
+        confirmed = true;
+        return store;
+      }
+    } finally {
+      if (!confirmed) {
+        store.close();
+      }
+    }
+    if (checked instanceof Refuse refusal) {
+      throw refuse(locked, refusal);
+    }
+    return null;
+  }
+
+  private Store load(Survey survey, Open plan, Opener opener) throws LogException, StartException {
+    try {
+      return opener.open(plan.store());
+    } catch (StartException e) {
+      EtcdData etcd = survey.etcd();
+      if (etcd == null
+          || member == null
+          || member.start() != QuorumConfig.Start.JOIN
+          || Files.exists(member.folder())) {
+        throw e;
+      }
+      String failure = String.valueOf(e.getMessage());
+      throw new StartException(new Refusals(survey, flags, member).failedJoin(failure, etcd), e);
+    }
+  }
+
+  /** Runs before tables are created, so that a rejection leaves no new store behind. */
+  private void checkNames(Endpoint store) throws LogException {
+    if (config.store().history() != null && store instanceof Endpoint.Server server) {
+      server.checkNamesWithHistory();
+    }
+  }
+
+  /** Keeps kine out of the store's file, and lets the next start notice data that appears. */
+  private static void protect(Survey survey, Endpoint store, long clusterId) {
+    if (store instanceof Endpoint.Sqlite(Path file)) {
+      if (survey.adjacent().isEmpty()) {
+        AloneMark.set(survey.endpoint(), clusterId);
+      } else {
+        AloneMark.clear(survey.endpoint());
+      }
+      try {
+        KineGuard.install(file);
+      } catch (LogException e) {
+        LOG.atWarn()
+            .addKeyValue("error", e.getMessage())
+            .log("the store's file cannot be protected from a start of kine");
+      }
+    }
+  }
+
+  /** The row is committed when the store starts, ahead of any client's write. */
+  private void recordOrigin(Survey survey, Store store) {
+    Origin origin = Planner.originToRecord(survey, flags, store.head().revision());
+    if (origin != null) {
+      var _ =
+          store
+              .submit(new Command.PutMeta(origin.row()))
+              .whenComplete((_, failure) -> {
+                if (failure != null) {
+                  LOG.atWarn()
+                      .addKeyValue("error", failure.getMessage())
+                      .log("kine's revision was not recorded, so the next start may refuse");
+                }
+              });
+    }
+  }
+
+  private void report(Survey survey, Open plan, Store store) {
+    LOG.atInfo()
+        .addKeyValue("store", plan.store())
+        .addKeyValue("revision", store.head().revision())
+        .addKeyValue("reason", filled != null ? filled : plan.reason())
+        .log("serving this store");
+    if (plan instanceof Serve serve) {
+      for (Foreign unused : serve.unused()) {
+        LOG.atWarn()
+            .addKeyValue("location", Refusals.location(unused))
+            .log(
+                unused instanceof EtcdData etcd && etcd.restored() != null
+                    ? "a restored etcd's data is not used"
+                    : "data of etcd or kine next to the store is not used");
+      }
+    }
+    if (flags.replacesKine() && plan.store() instanceof Endpoint.Sqlite && kineFile().isLinked()) {
+      LOG.atWarn()
+          .addKeyValue("link", kineFile().staging())
+          .log(
+              "the store's former name is only a link, of which tar and rsync save no data. Back up the file that --endpoint names, and delete the link");
+    }
+    if (plan.store() instanceof Endpoint.Sqlite && !plan.store().equals(survey.endpoint())) {
+      LogException cause =
+          survey.named() instanceof Unreadable file ? file.cause() : survey.moveFailure();
+      LOG.atError()
+          .addKeyValue("file", survey.endpoint())
+          .addKeyValue("error", cause == null ? "" : Refusals.explain(cause, survey.endpoint()))
+          .log(
+              "the store cannot move into the file that --endpoint names, so backups of that file are outdated");
+    }
+  }
+
+  private void fill(Survey survey, Fill plan, @Nullable Copier copier)
+      throws LogException, StartException {
+    Endpoint target = plan.target();
+    checkNames(target);
+    if (!target.equals(survey.endpoint()) && !kineFile().clearStaging(() -> isPlanned(plan))) {
+      return;
+    }
+    switch (plan) {
+      case ImportKine(Endpoint kine, Endpoint _) -> importKine(survey, kine, target);
+      case ImportEtcd(RestoredEtcd restored, Endpoint _) -> {
+        EtcdRestore.complete(restored, (Endpoint.Sqlite) target, member);
+        filled = "it was imported from etcd's restored data in " + restored.folder();
+      }
+      case RestoreArchive _ -> restore(survey, target);
+      case CopySource _ -> {
+        pages.reached(Stage.COPYING);
+        while (!requireNonNull(copier).attempt(target)) {
+          pause("source");
+        }
+        filled = "it was copied from the source of --follow";
+      }
+    }
+  }
+
+  private boolean isPlanned(StartPlan plan) throws LogException {
+    return Planner.plan(surveyor.survey(), flags).equals(plan);
+  }
+
+  /** An import also fails if another instance was first. That one's store is served then. */
+  private void importKine(Survey survey, Endpoint kine, Endpoint target)
+      throws LogException, StartException {
+    switch (KineImport.takeOver(kine, target, config.limits().requestBytesMax())) {
+      case Takeover.Imported _ -> {
+        filled = "it was imported from kine's table in " + kine;
+        if (!kine.equals(survey.endpoint()) || kine instanceof Endpoint.Server) {
+          LOG.atWarn().addKeyValue("kine", kine).log(KineImport.BACKUPS);
+        }
+      }
+      case Takeover.DatabaseFailed(String message, LogException cause) -> {
+        if (target.findStore(List.of()) == null) {
+          if (Outages.mayPass(cause)) {
+            throw cause;
+          }
+          throw new StartException(message, cause);
+        }
+      }
+      case Takeover.Rejected(String message) -> {
+        StoreSummary found = target.findStore(List.of());
+        if (found == null || found.position() <= Head.FILLED_POSITION) {
+          throw new StartException(message);
+        }
+      }
+    }
+  }
+
+  /** Waits for a bucket that doesn't answer: an empty store would look like a deleted cluster. */
+  private void restore(Survey survey, Endpoint target) throws LogException, StartException {
+    pages.reached(Stage.RESTORING);
+    // Nobody has chosen the archive over data that is in the store's directory.
+    AloneMark.setForNext(survey.endpoint());
+    var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopAsked::isDone);
+    while (!restore.attempt(target)) {
+      pause("archive");
+    }
+    if (target.findStore(List.of()) == null) {
+      AloneMark.clear(survey.endpoint());
+      surveyor.foundArchiveEmpty();
+    } else {
+      filled = "it was restored from the archive";
+    }
+  }
+
+  private void replaceKineFile(ReplaceKineFile plan) {
+    KineFile file = kineFile();
+    RowanStore store = plan.store();
+    try {
+      if (store == null && file.clearStaging(() -> isPlanned(plan))) {
+        new Endpoint.Sqlite(file.staging()).open(false).close();
+      }
+      if (file.replace(store != null && store.wasServed(), () -> isPlanned(plan))) {
+        LOG.atInfo()
+            .addKeyValue("file", config.endpoint())
+            .addKeyValue("kineData", Objects.toString(file.kept(), "none"))
+            .log("moved the store into the file that --endpoint names");
+      }
+    } catch (LogException e) {
+      surveyor.failedToMove(e);
+    }
+  }
+
+  private KineFile kineFile() {
+    return new KineFile(((Endpoint.Sqlite) config.endpoint()).file());
+  }
+
+  private void pause(String awaited) throws StartException {
+    try {
+      stopAsked.get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
+      throw new StartException("asked to stop while waiting for the " + awaited);
+    } catch (TimeoutException e) {
+      LOG.trace("the pause is over");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartException("interrupted while waiting for the " + awaited, e);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,294 @@
+package dev.rowan.server.start;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.Export;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.Restore;
+import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.cli.Main;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.Ports;
+import dev.rowan.server.start.Fixtures.Running;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.Origin;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The messages of refused starts, and the commands in them. PredecessorIT uses a real etcd. */
+class RefusalsTest {
+  private static final String ANY_PORT = "--listen-client-urls=http://127.0.0.1:0";
+
+  @TempDir Path folder;
+  private Path data;
+  private Path store;
+  private Path kine;
+
+  @BeforeEach
+  void name() throws IOException {
+    data = Files.createDirectory(folder.resolve("a.etcd"));
+    store = data.resolve("rowan.db");
+    kine = data.resolve("state.db");
+  }
+
+  private static List<String> single(Path directory, String... more) {
+    return Stream.concat(Stream.of("--data-dir=" + directory, ANY_PORT), Stream.of(more)).toList();
+  }
+
+  private List<String> member(String peer, String... more) {
+    List<String> flags =
+        single(data, "--name=a", "--initial-cluster=a=" + peer, "--listen-peer-urls=" + peer);
+    return Stream.concat(flags.stream(), Stream.of(more)).toList();
+  }
+
+  private static String refusal(List<String> arguments) {
+    return assertThrows(StartException.class, () -> served(arguments)).getMessage();
+  }
+
+  private static String served(List<String> arguments) throws Exception {
+    try (Running running = Running.start(arguments, Map.of())) {
+      return running.which();
+    }
+  }
+
+  /** Runs the commands that follow a text in a message. */
+  private static void obey(String message, String text) throws Exception {
+    assertThat(message).contains(text);
+    String commands = message.substring(message.indexOf(text) + text.length()).split("\\. ", -1)[0];
+    for (String command : commands.split(" && ", -1)) {
+      List<String> words = List.of(command.split(" ", -1));
+      var ignored = new PrintStream(OutputStream.nullOutputStream());
+      int status =
+          words.getFirst().equals("rowan")
+              ? Main.run(words.subList(1, words.size()), Map.of(), ignored, System.err)
+              : new ProcessBuilder(words).start().waitFor();
+      assertThat(status).as(command).isZero();
+    }
+  }
+
+  private void importEtcd() throws Exception {
+    Fixtures.etcd(data, 1);
+    obey(refusal(single(data)), "run: ");
+  }
+
+  @Test
+  void etcdsDefaultDirectoryIsFoundNextToRowans() throws Exception {
+    Fixtures.etcd(data, 1);
+
+    assertThat(served(single(folder.resolve("b.rowan")))).isEqualTo("empty");
+    assertThat(refusal(single(folder.resolve("a.rowan"))))
+        .isEqualTo(
+            "%1$s/a.etcd has the data of an etcd. To move it, run: rowan import --from %1$s/a.etcd"
+                + " --data-dir %1$s/a.rowan. To begin with an empty store, add --begin-empty",
+            folder);
+    assertThat(folder.resolve("a.rowan")).doesNotExist();
+  }
+
+  @Test
+  void commandAsksForALogThatIsElsewhere() throws Exception {
+    Fixtures.etcd(data, 1);
+    Files.move(data.resolve("member/wal"), folder.resolve("wal"));
+
+    assertThat(refusal(single(data)))
+        .contains("run: rowan import --from %1$s --wal-dir DIR --data-dir %1$s.".formatted(data));
+    assertThat(refusal(member("http://127.0.0.1:2380")))
+        .contains("run: rowan restore %1$s --wal-dir DIR --data-dir %1$s ".formatted(data));
+  }
+
+  @Test
+  void commandForAMemberHasItsFlags() throws Exception {
+    Fixtures.etcd(data, 1);
+    String peer = "http://127.0.0.1:2380";
+    String restore =
+        "run: rowan restore %1$s --data-dir %1$s --name a --initial-cluster a=%2$s"
+            .formatted(data, peer);
+
+    assertThat(refusal(member(peer))).contains(restore + ". To begin");
+    assertThat(refusal(member(peer, "--initial-cluster-token=x")))
+        .contains(restore + " --initial-cluster-token TOKEN. To begin");
+    assertThat(refusal(member(peer, "--initial-cluster-state=existing")))
+        .contains("lists nobody but a. " + data + " has the data of an etcd.")
+        .endsWith(restore + ". Then start Rowan without --initial-cluster-state=existing");
+
+    // A restore that fails leaves an empty store.
+    new Endpoint.Sqlite(store).open(false).close();
+    assertThat(refusal(member(peer))).contains(restore);
+    assertThat(refusal(member(peer, "--initial-cluster-state=existing")))
+        .endsWith(
+            "To begin a quorum with the data, start Rowan without --initial-cluster-state=existing");
+  }
+
+  @Test
+  void memberNextToKinesFileServesItAfterTheCommand() throws Exception {
+    Fixtures.kine(kine, 1);
+    List<String> member = member("http://127.0.0.1:" + Ports.free());
+
+    obey(refusal(member), kine + " has the data of a kine. To move it, stop kine and run: ");
+
+    assertThat(served(member)).isEqualTo("kine");
+  }
+
+  @Test
+  void noFlagStartsAStoreInKinesOwnFile() throws Exception {
+    Fixtures.kine(kine, 1);
+    String peer = "http://127.0.0.1:2380";
+    String message =
+        ("%1$s has the data of a kine. To move it, stop kine and run: rowan import --from"
+                + " kine:sqlite://%1$s --endpoint sqlite://%1$s.rowan. Then start Rowan with that --endpoint")
+            .formatted(kine);
+
+    for (String flag : List.of("--begin-empty", "--initial-cluster=default=" + peer)) {
+      assertThat(refusal(List.of("--endpoint=sqlite://" + kine, ANY_PORT, flag)))
+          .isEqualTo(message);
+    }
+  }
+
+  @Test
+  void newerSourceIsListedWithTheCommandForEachChoice() throws Exception {
+    importEtcd();
+    Fixtures.store(store, "store");
+    Fixtures.etcd(data, 2);
+
+    String message = refusal(single(data));
+
+    assertThat(message)
+        .isEqualTo(
+            "this store was imported from the etcd in %1$s at revision 2, and that is at revision 3"
+                + " now. Both were written to since, and their changes cannot be merged. The"
+                + " candidates are Rowan's store in %1$s/rowan.db (1 key at revision 4), and etcd's"
+                + " data in %1$s (1 key at revision 3). To use the first, add"
+                + " --ignore-newer-source, or set ETCD_IGNORE_NEWER_SOURCE=true. To use the other"
+                + " data, run: mkdir %1$s/unused-1 && mv %1$s/rowan.db %1$s/unused-1. Then run:"
+                + " rowan import --from %1$s --data-dir %1$s",
+            data);
+    assertThat(served(single(data, "--ignore-newer-source"))).isEqualTo("store");
+    obey(message, "other data, run: ");
+    obey(message, "Then run: ");
+    assertThat(served(single(data))).isEqualTo("etcd");
+  }
+
+  @Test
+  void expiredLeasesAtTheSourceAreNotNewerData() throws Exception {
+    importEtcd();
+    Path written = folder.resolve("written");
+    try (SmallStore etcd = new SmallStore(written)) {
+      etcd.put(Fixtures.WHICH, "etcd");
+      etcd.delete(Fixtures.WHICH);
+    }
+    Path file = data.resolve("member/snap/db");
+    Files.delete(file);
+    var _ = Export.write(Endpoint.parse("", written), file, null, Progress.IGNORED);
+
+    assertThat(served(single(data))).isEqualTo("etcd");
+  }
+
+  @Test
+  void sourceThatIsDamagedOrDeletedIsIgnored() throws Exception {
+    importEtcd();
+
+    Files.writeString(data.resolve("member/snap/db"), "damaged");
+    assertThat(served(single(data))).isEqualTo("etcd");
+    Files.delete(data.resolve("member/snap/db"));
+    assertThat(served(single(data))).isEqualTo("etcd");
+  }
+
+  @Test
+  void sourceWhosePathIsInvalidOnThisMachineIsIgnored() throws Exception {
+    try (RestoreTarget target = RestoreTarget.open(new Endpoint.Sqlite(store))) {
+      target.add(new Origin(Origin.Program.ETCD, 1, 1, "\0").row());
+      var _ = target.finish(1, -1);
+    }
+
+    assertThat(served(single(data))).isEqualTo("empty");
+  }
+
+  @Test
+  void originInAnUnknownFormIsIgnored() {
+    Origin origin = new Origin(Origin.Program.KINE, 7, 8, "/a file");
+
+    assertThat(Origin.decode(requireNonNull(origin.row().blob()))).isEqualTo(origin);
+    assertThat(Origin.decode(ByteString.copyFromUtf8("v2 etcd"))).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"first, named", "second, legacy"})
+  void eachOfTwoStoresCanBeChosen(String choice, String expected) throws Exception {
+    Fixtures.store(kine, "named");
+    Fixtures.store(data.resolve("state.db.rowan"), "legacy");
+
+    String message = refusal(Fixtures.asKine(kine));
+    obey(message, "To use the " + choice + ", run: ");
+
+    assertThat(message)
+        .contains("state.db (1 key at revision 3)", "state.db.rowan (1 key at revision 3)");
+    assertThat(served(Fixtures.asKine(kine))).isEqualTo(expected);
+    assertThat(Files.isSameFile(data.resolve("state.db.rowan"), kine)).isTrue();
+  }
+
+  @Test
+  void kinesTableInsideAStoreCanBeChosen() throws Exception {
+    Fixtures.store(kine, "store");
+    Fixtures.kine(kine, 1);
+
+    obey(refusal(Fixtures.asKine(kine)), "other data, run: ");
+
+    assertThat(served(Fixtures.asKine(kine))).isEqualTo("kine");
+  }
+
+  @Test
+  void choiceOfTheStoreOverKinesTableInsideItIsPermanent() throws Exception {
+    Fixtures.store(kine, "store");
+    Fixtures.kine(kine, 1);
+
+    Running.start(Fixtures.asKine(kine), Map.of("ETCD_IGNORE_NEWER_SOURCE", "true")).close();
+
+    assertThat(served(Fixtures.asKine(kine))).isEqualTo("store");
+  }
+
+  @Test
+  void importIsRefusedOnceRowanKineHasReplacedItsSource() throws Exception {
+    Fixtures.kine(kine, 1);
+    obey(refusal(single(data)), "run: ");
+    assertThat(served(Fixtures.asKine(kine))).isEqualTo("kine");
+
+    assertThat(refusal(single(data)))
+        .contains("which has a store of its own now")
+        .endsWith("start Rowan with --endpoint sqlite://" + kine);
+  }
+
+  @Test
+  void storeInTheLegacyFileIsNamedInsteadOfAnImport() throws Exception {
+    Fixtures.kine(kine, 1);
+    Fixtures.store(data.resolve("state.db.rowan"), "legacy");
+
+    assertThat(refusal(List.of("--endpoint=sqlite://" + kine, ANY_PORT)))
+        .endsWith("start Rowan with --endpoint sqlite://" + kine + ".rowan");
+  }
+
+  @Test
+  void markOfADeletedStoreDoesNotRefuseARestore() throws Exception {
+    assertThat(served(single(data))).isEqualTo("empty");
+    Files.delete(store);
+    Fixtures.etcd(data, 1);
+    var snapshot = new RestoreSource(data.resolve("member/snap/db"), false, 0);
+    var _ = Restore.restore(snapshot, new Endpoint.Sqlite(store), Progress.IGNORED);
+
+    assertThat(served(single(data))).isEqualTo("etcd");
+  }
+}

@@ -1,0 +1,70 @@
+package dev.rowan.server.start;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.api.http.StartPages;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.InstanceCluster;
+import dev.rowan.store.Store;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Host;
+import dev.rowan.telemetry.metrics.HealthMetrics;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Another process changes the data between the survey and the lock. */
+class StartupTest {
+  @TempDir Path folder;
+
+  private interface Change {
+    void make() throws Exception;
+  }
+
+  /** Starts as rowan kine, and returns the revision of the store. */
+  private long start(Change beforeFirstLock) throws Exception {
+    List<String> arguments = Fixtures.asKine(folder.resolve("state.db"));
+    ServerConfig config =
+        ((Invocation.Serve) CommandLine.parse(arguments, Map.of(), false)).config();
+    Host host = SmallStore.host();
+    var registry = host.metrics().registry();
+    var pages = new StartPages(new HealthMetrics(registry), registry, Runnable::run);
+    var changed = new AtomicBoolean();
+    Startup.Opener opener =
+        endpoint -> {
+          if (!changed.getAndSet(true)) {
+            assertThatCode(beforeFirstLock::make).doesNotThrowAnyException();
+          }
+          var cluster = new InstanceCluster("a", "", List::of);
+          return Store.load(endpoint.open(true), config.store(), host, cluster);
+        };
+    try (Store store =
+        new Startup(config, null, pages, new CompletableFuture<>()).run(opener, null)) {
+      return store.head().revision();
+    }
+  }
+
+  @Test
+  void storeThatAppearsAfterThePlanToStartEmptyIsServed() throws Exception {
+    assertThat(start(() -> Fixtures.store(folder.resolve("state.db.rowan"), "late"))).isEqualTo(3);
+  }
+
+  @Test
+  void writeOfKineAfterThePlanToServeIsRefused() throws Exception {
+    Path file = folder.resolve("state.db");
+    Fixtures.store(file, "store");
+
+    assertThatThrownBy(() -> start(() -> Fixtures.kine(file, 1)))
+        .isInstanceOf(StartException.class)
+        .hasMessageStartingWith("two locations could hold the store");
+  }
+}
