@@ -1,13 +1,9 @@
 package dev.rowan.dialects.postgres;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
-import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogUpkeep;
-import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.Append;
 import dev.rowan.dialects.server.ServerReads;
@@ -17,11 +13,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.List;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.postgresql.PGConnection;
 
 /**
  * The statements that write. Each takes one round trip and commits, also an append that ends a
@@ -153,43 +145,37 @@ final class PostgresAppend {
       boolean hasHistory)
       throws SQLException {
     Batch batch = append.batch();
-    boolean meta = !batch.meta().isEmpty();
-    boolean known = batch.timeMillis() != Batch.UNKNOWN_TIME;
-    String sql =
-        APPEND
-            + (meta ? META : "")
-            + (withTime ? known ? TIME : UNKNOWN_TIME : "")
-            + (append.later().isEmpty() ? "" : LATER_HEADS)
-            + (append.skips() ? hasHistory ? SKIP + SKIP_HISTORY : SKIP : "")
-            + COUNT;
-    try (PreparedStatement insert = committing(connection, schema, sql)) {
-      insert.setLong(1, batch.revision());
-      insert.setLong(2, batch.compactRevision());
-      insert.setLong(3, batch.token());
-      insert.setLong(4, batch.expectedPosition());
-      insert.setLong(5, batch.expectedToken());
-      insert.setLong(6, append.fingerprint());
-      bindRows(insert, 7, batch.rows());
-      int next = 13;
-      if (meta) {
-        insert.setLong(next, append.later().size());
-        bindMeta(insert, next + 1, batch.meta());
-        next += 4;
-      }
-      if (withTime) {
-        insert.setLong(next++, batch.rows().getFirst().revision());
-        if (known) {
-          insert.setLong(next++, batch.timeMillis());
-        }
-      }
-      if (!append.later().isEmpty()) {
-        bindHeads(insert, next, append.later());
-      } else if (append.skips()) {
-        insert.setLong(next, batch.revision());
-        if (hasHistory) {
-          insert.setLong(next + 1, batch.revision());
-        }
-      }
+    var sql = new StringBuilder(APPEND);
+    PostgresParameters parameters =
+        new PostgresParameters()
+            .numbers(batch.revision(), batch.compactRevision(), batch.token())
+            .numbers(batch.expectedPosition(), batch.expectedToken(), append.fingerprint())
+            .rows(batch.rows());
+    if (!batch.meta().isEmpty()) {
+      sql.append(META);
+      parameters.numbers(append.later().size()).meta(batch.meta());
+    }
+    if (withTime && batch.timeMillis() == Batch.UNKNOWN_TIME) {
+      sql.append(UNKNOWN_TIME);
+      parameters.numbers(batch.rows().getFirst().revision());
+    } else if (withTime) {
+      sql.append(TIME);
+      parameters.numbers(batch.rows().getFirst().revision(), batch.timeMillis());
+    }
+    if (!append.later().isEmpty()) {
+      sql.append(LATER_HEADS);
+      parameters.heads(append.later());
+    }
+    if (append.skips()) {
+      sql.append(SKIP);
+      parameters.numbers(batch.revision());
+    }
+    if (append.skips() && hasHistory) {
+      sql.append(SKIP_HISTORY);
+      parameters.numbers(batch.revision());
+    }
+    try (PreparedStatement insert = committing(connection, schema, sql + COUNT)) {
+      parameters.bind(insert);
       return commit(insert) == 1;
     }
   }
@@ -208,70 +194,6 @@ final class PostgresAppend {
     try (ResultSet result = statement.getResultSet()) {
       return result.next() ? result.getLong(1) : 0;
     }
-  }
-
-  private static void bindHeads(PreparedStatement append, int first, List<Head> heads)
-      throws SQLException {
-    List<ToLongFunction<Head>> columns =
-        List.of(Head::position, Head::revision, Head::compactRevision, Head::token);
-    for (int i = 0; i < columns.size(); i++) {
-      setArray(append, first + i, "int8", heads.stream().mapToLong(columns.get(i)).toArray());
-    }
-  }
-
-  /** Binds rows as six arrays, beginning with parameter {@code first}. */
-  static void bindRows(PreparedStatement append, int first, List<LogRow> rows) throws SQLException {
-    int count = rows.size();
-    long[] ids = new long[count];
-    byte[][] keys = new byte[count][];
-    long[] createRevisions = new long[count];
-    long[] versions = new long[count];
-    long[] leaseIds = new long[count];
-    byte @Nullable [][] values = new byte[count][];
-    for (int i = 0; i < count; i++) {
-      LogRow row = rows.get(i);
-      ids[i] = row.id();
-      keys[i] = row.key().toByteArray();
-      createRevisions[i] = row.createRevision();
-      versions[i] = row.version();
-      leaseIds[i] = row.leaseId();
-      values[i] = bytes(row.deleted() ? null : row.value());
-    }
-    setArray(append, first, "int8", ids);
-    setArray(append, first + 1, "bytea", keys);
-    setArray(append, first + 2, "int8", createRevisions);
-    setArray(append, first + 3, "int8", versions);
-    setArray(append, first + 4, "int8", leaseIds);
-    setArray(append, first + 5, "bytea", values);
-  }
-
-  /** Binds meta rows as three arrays, beginning with parameter {@code first}. */
-  static void bindMeta(PreparedStatement append, int first, List<MetaRow> rows)
-      throws SQLException {
-    int count = rows.size();
-    String[] buckets = new String[count];
-    byte[][] ids = new byte[count][];
-    byte @Nullable [][] blobs = new byte[count][];
-    for (int i = 0; i < count; i++) {
-      MetaRow row = rows.get(i);
-      buckets[i] = row.bucket();
-      ids[i] = row.id().toByteArray();
-      blobs[i] = bytes(row.blob());
-    }
-    setArray(append, first, "text", buckets);
-    setArray(append, first + 1, "bytea", ids);
-    setArray(append, first + 2, "bytea", blobs);
-  }
-
-  private static byte @Nullable [] bytes(@Nullable ByteString string) {
-    return string == null ? null : string.toByteArray();
-  }
-
-  /** Binds an array in PostgreSQL's binary format. */
-  private static void setArray(PreparedStatement statement, int index, String type, Object array)
-      throws SQLException {
-    PGConnection connection = statement.getConnection().unwrap(PGConnection.class);
-    statement.setArray(index, connection.createArrayOf(type, array));
   }
 
   /**
@@ -304,11 +226,11 @@ final class PostgresAppend {
   /** Deletes rows, and forgets old batches. */
   static void prune(Connection connection, PostgresSchema schema, long[] ids) throws SQLException {
     try (PreparedStatement prune = connection.prepareStatement(schema.qualify(PRUNE))) {
-      prune.setLong(1, RowId.newestRevision(ids));
-      prune.setLong(2, CommitLog.BATCHES_REMEMBERED);
-      setArray(prune, 3, "int8", ids);
-      prune.setLong(4, LogUpkeep.PRUNE_ROWS_MAX);
-      prune.setLong(5, LogUpkeep.PRUNE_ROWS_MAX);
+      new PostgresParameters()
+          .numbers(RowId.newestRevision(ids), CommitLog.BATCHES_REMEMBERED)
+          .array(ids)
+          .numbers(LogUpkeep.PRUNE_ROWS_MAX, LogUpkeep.PRUNE_ROWS_MAX)
+          .bind(prune);
       prune.executeUpdate();
     }
   }

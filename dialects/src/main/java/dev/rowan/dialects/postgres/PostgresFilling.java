@@ -54,12 +54,11 @@ final class PostgresFilling extends ServerFilling {
         PreparedStatement insertMeta =
             connection.prepareStatement(database.schema().qualify(META))) {
       if (!rows.isEmpty()) {
-        PostgresAppend.bindRows(insertRows, 1, rows);
+        new PostgresParameters().rows(rows).bind(insertRows);
         insertRows.executeUpdate();
       }
       if (!meta.isEmpty()) {
-        insertMeta.setLong(1, position);
-        PostgresAppend.bindMeta(insertMeta, 2, meta);
+        new PostgresParameters().numbers(position).meta(meta).bind(insertMeta);
         insertMeta.executeUpdate();
       }
     } catch (SQLException e) {
