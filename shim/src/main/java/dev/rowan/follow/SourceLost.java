@@ -11,8 +11,8 @@ public final class SourceLost extends RuntimeException {
     super(
         reason
             + ". Point the clients at the source, delete Rowan's store, and start Rowan again for a"
-            + " new copy. If the source has lost data that Rowan has, stop the source, start Rowan"
-            + " and run rowan switch --force");
+            + " new copy. If the source has lost data that Rowan has, or if a failover or a restore"
+            + " has taken back rowan switch, stop the source instead, start Rowan and run rowan switch --force");
     this.reason = reason;
   }
 }

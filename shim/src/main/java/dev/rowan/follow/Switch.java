@@ -12,7 +12,9 @@ import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.store.LostWrites;
 import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.request.Command;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -21,6 +23,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -274,15 +277,23 @@ final class Switch {
       }
     } while (copier.isBusy());
     String lastAnswer = lag.lastAnswer();
+    LostWrites lostWrites = copy.store.lostWrites();
+    Optional<RevisionSkip> skip =
+        lostWrites == null ? Optional.empty() : LocalCopy.await(lostWrites.skipPossibleSwitch());
     own.setTakeovers(ownership.getTakeovers() + 1).clearFence();
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
-    return ("Rowan owns the store, since revision %d, and has every write that it acknowledged. %s."
+    String kept =
+        skip.isPresent()
+            ? ". It has raised the revision, because a failover or a restore of its database may"
+                + " have taken back an earlier switch and the writes after it"
+            : ", and has every write that it acknowledged";
+    return ("Rowan owns the store, since revision %d%s. %s."
             + " May be missing: what clients wrote to the source directly after revision %d, and"
             + " leases without keys that they were granted there in its last seconds. The source is"
             + " not fenced: never start it again")
-        .formatted(taken, lastAnswer, taken);
+        .formatted(taken, kept, lastAnswer, skip.map(RevisionSkip::from).orElse(taken));
   }
 
   /** Any answer shows that a member runs, also an error or a failed TLS handshake. */

@@ -10,6 +10,7 @@ import dev.rowan.store.failover.Failover;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.RevisionSkip;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +33,15 @@ public final class LostWrites {
   public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
       throws LogException {
     MetaRow ownership = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
-    if (ownership != null
-        && !FollowRows.owns(FollowRows.ownership(requireNonNull(ownership.blob())))) {
+    boolean follows =
+        ownership != null
+            && !FollowRows.owns(FollowRows.ownership(requireNonNull(ownership.blob())));
+    boolean lostSwitch =
+        recorded != null && recorded.owner() && recorded.revision() > log.head().revision();
+    if (follows && !lostSwitch && !Failover.hasReportedLoss(log)) {
       throw new IllegalArgumentException(
-          "the store follows another one, and must keep that one's revisions");
+          "the store follows another one, and must keep that one's revisions. If this copy is older"
+              + " than rowan switch, run rowan switch --force first");
     }
     return Failover.bump(log, amount, recorded);
   }
@@ -60,6 +66,27 @@ public final class LostWrites {
       recover(recorded);
       return recorded;
     });
+  }
+
+  /**
+   * Raises the revision of a follower whose database has ever changed its timeline, because it may
+   * have lost an earlier switch and the revisions after it. Any thread.
+   *
+   * @return the skip, if no write has followed it
+   */
+  public CompletableFuture<Optional<RevisionSkip>> skipPossibleSwitch() {
+    return parts.sequencer.runBetweenBatches(() -> {
+      if (skipAtHead().isEmpty() && epoch() > 1) {
+        long revision = parts.state.head().revision();
+        recover(new KnownState(revision, null, 0, true, 0, "an earlier switch"));
+      }
+      return skipAtHead();
+    });
+  }
+
+  private Optional<RevisionSkip> skipAtHead() {
+    return Optional.ofNullable(lastSkip())
+        .filter(skip -> skip.to() == parts.state.head().revision());
   }
 
   /** Null if the store has never skipped revisions. Any thread. */

@@ -360,6 +360,49 @@ class FollowerTest {
     await().until(() -> again.state().getSourceChanged());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"continue", "stop"})
+  void fileFromBeforeTheSwitchReusesNoRevision(String onLostWrites) throws Exception {
+    String flag = "--on-lost-writes=" + onLostWrites;
+    Running source = source();
+    follower().stop();
+    Path file = folder.resolve("follower/rowan.db");
+    Path old = Files.copy(file, folder.resolve("old.db"));
+    Running owner = follower();
+    run(0, owner, "--observe=0s");
+    long lost = owner.put("a", "lost");
+    owner.stop();
+    source.stop();
+    Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+    if (onLostWrites.equals("stop")) {
+      assertThatThrownBy(() -> follower(flag)).hasMessageContaining("rowan bump");
+      command(0, List.of("bump", "--data-dir=" + folder.resolve("follower")));
+    }
+    follower(flag).stop();
+
+    Running restored = follower(flag);
+
+    assertThat(run(0, restored, "--force"))
+        .contains("has raised the revision", "directly after revision 1,");
+    assertThat(restored.put("a", "new")).isGreaterThan(lost + 1_000_000);
+  }
+
+  @Test
+  void olderFileOfAFollowerKeepsTheRevisionsOfItsSource() throws Exception {
+    source();
+    follower().stop();
+    Path file = folder.resolve("follower/rowan.db");
+    Path old = Files.copy(file, folder.resolve("old.db"));
+    Running follower = follower();
+    long relayed = follower.put("a", "relayed");
+    follower.stop();
+    Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+
+    assertThat(command(1, List.of("bump", "--data-dir=" + folder.resolve("follower"))))
+        .contains("follows another one");
+    assertThat(follower().put("b", "")).isEqualTo(relayed + 1);
+  }
+
   @Test
   void aCompactionPastTheCopyEndsTheServer() throws Exception {
     Running source = source();
@@ -392,6 +435,8 @@ class FollowerTest {
     follower.stop();
     source.stop();
     Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+    // An etcd has no record from which it could notice the restore.
+    Files.delete(Path.of(file + "-served"));
     Running restored = source();
     IntStream.range(0, writes).forEach(_ -> restored.put("a", "other"));
 

@@ -178,6 +178,36 @@ abstract class FailoverContract {
   }
 
   @Test
+  void forcedSwitchRaisesTheRevisionAfterAFailoverTookBackTheFirstSwitch() throws Exception {
+    String follow;
+    long lost;
+    try (Server source = Rowan.overSqlite()) {
+      follow = "--follow=http://127.0.0.1:" + source.port();
+      try (Server first = Rowan.over(database.endpoint(), follow)) {
+        put(first, "kept");
+        database.stopReplication();
+        switchOver(first, "--observe=0s");
+        lost = put(first, "lost");
+        first.process().kill();
+      }
+    }
+
+    database.failOver();
+
+    try (Server withoutRecord = Rowan.over(database.endpoint(), follow)) {
+      switchOver(withoutRecord, "--force");
+      assertThat(put(withoutRecord, "new")).isGreaterThan(lost + 1_000_000);
+      assertThat(keys(withoutRecord)).containsExactly("kept", "new");
+    }
+  }
+
+  private static void switchOver(Server server, String flag) {
+    ServerProcess command =
+        Rowan.command(List.of("switch", flag, "--endpoints=http://127.0.0.1:" + server.port()));
+    assertThat(command.awaitExit()).as(command.log()).isZero();
+  }
+
+  @Test
   void formerPrimaryThatReturnsIsNotUsed() throws Exception {
     try (Server running = Rowan.over(database.endpoint())) {
       long last = put(running, "before");

@@ -192,7 +192,8 @@ final class Succession {
           with(notes.note(), Generation.writer(last.getGeneration()), through).build());
     }
     long millis = newest == null ? 0 : newest.time().toEpochMilli();
-    ahead.accept(new KnownState(last.getRevision(), null, 0, millis, "the archive " + archive));
+    ahead.accept(
+        new KnownState(last.getRevision(), null, 0, false, millis, "the archive " + archive));
     throw new ArchiveException(
         "%s has writes that this store lacks, up to revision %d of generation %s%s"
             .formatted(archive, last.getRevision(), last.getGeneration(), ADVICE));

@@ -25,17 +25,19 @@ import org.jspecify.annotations.Nullable;
  * so the next start notices a store that went backwards or vanished.
  *
  * @param epoch as in {@link KnownState}
+ * @param owner as in {@link KnownState}
  * @param location a hash of the endpoint
  * @param vanished whether the store was gone, or its database unavailable, when it was last used
  */
-public record LastServed(Head head, long epoch, long timeMillis, int location, boolean vanished) {
+public record LastServed(
+    Head head, long epoch, boolean owner, long timeMillis, int location, boolean vanished) {
   private static final String PREFIX = "rowan last served";
 
   /** All records have the same length, so that one write in place replaces another. */
   private static final String FORMAT =
       PREFIX
           + " cluster=%016x position=%016x token=%016x revision=%016x epoch=%016x time=%016x"
-          + " location=%08x vanished=%x\n";
+          + " location=%08x vanished=%x owner=%x\n";
 
   private static final Pattern CONTENT =
       Pattern.compile(FORMAT.replaceAll("%[0-9]*x", "([0-9a-f]{1,16})"));
@@ -71,6 +73,7 @@ public record LastServed(Head head, long epoch, long timeMillis, int location, b
             field.applyAsLong(3),
             field.applyAsLong(1)),
         field.applyAsLong(5),
+        field.applyAsLong(9) != 0,
         field.applyAsLong(6),
         (int) field.applyAsLong(7),
         field.applyAsLong(8) != 0);
@@ -114,7 +117,8 @@ public record LastServed(Head head, long epoch, long timeMillis, int location, b
             epoch,
             timeMillis,
             location,
-            vanished ? 1 : 0)
+            vanished ? 1 : 0,
+            owner ? 1 : 0)
         .getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -129,10 +133,10 @@ public record LastServed(Head head, long epoch, long timeMillis, int location, b
   public @Nullable KnownState about(Endpoint endpoint, Head store, Path file) {
     String source = "the record in " + file;
     if (store.clusterId() == head.clusterId()) {
-      return new KnownState(head.revision(), head, epoch, timeMillis, source);
+      return new KnownState(head.revision(), head, epoch, owner, timeMillis, source);
     }
     return hasVanishedFrom(endpoint) && head.revision() > store.revision()
-        ? new KnownState(head.revision(), null, 0, timeMillis, source)
+        ? new KnownState(head.revision(), null, 0, false, timeMillis, source)
         : null;
   }
 }

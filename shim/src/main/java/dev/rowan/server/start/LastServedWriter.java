@@ -3,6 +3,7 @@ package dev.rowan.server.start;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.model.FollowRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -91,6 +92,7 @@ public final class LastServedWriter implements AutoCloseable {
         new LastServed(
             store.head(),
             lostWrites.epoch(),
+            !FollowRows.follows(store.replica().ownership()),
             System.currentTimeMillis(),
             LastServed.location(endpoint),
             vanished);

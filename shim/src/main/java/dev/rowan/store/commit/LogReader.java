@@ -8,13 +8,13 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.failover.FailoverLog;
+import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.MetaState;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
-import dev.rowan.store.model.FollowRows;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,7 +122,9 @@ final class LogReader {
     if (shared != null) {
       endTurn();
     }
-    failover.recover(state.head(), FollowRows.owns(state.ownership().committed().ownership()));
+    // The step that ends a switch may be among the lost writes.
+    Phase phase = state.ownership().committed().ownership().getPhase();
+    failover.recover(state.head(), phase == Phase.OWN || phase == Phase.SWITCHING);
     if (failover.hasSkipped(state.head())) {
       disrupted = true;
       state.values().clear();

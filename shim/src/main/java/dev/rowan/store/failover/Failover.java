@@ -143,6 +143,11 @@ public final class Failover {
     return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch);
   }
 
+  /** Whether an instance has found a loss in the log, and has stopped before it was resolved. */
+  public static boolean hasReportedLoss(RewindableLog log) throws LogException {
+    return !FailoverRows.of(log.inspect().rows()).reports().isEmpty();
+  }
+
   /** Exports the failovers and their outcomes. Called once. */
   public void register(Registrar register) {
     register.counter(

@@ -94,11 +94,17 @@ final class Recovery {
     this.config = config;
     this.self = self;
     this.known = known;
-    this.owner = owner;
     beganNanos = config.nanoTime().getAsLong();
     progressNanos = beganNanos;
     now = log.inspect();
     rows = FailoverRows.of(now.rows());
+    this.owner = owner || hasLostOwnership();
+  }
+
+  /** Whether the log has lost the switch after which this store issued its own revisions. */
+  private boolean hasLostOwnership() throws LogException {
+    KnownState recorded = self.recorded();
+    return recorded != null && recorded.owner() && !isAccountedFor(report(recorded));
   }
 
   /**
@@ -207,18 +213,15 @@ final class Recovery {
         head.revision());
   }
 
+  private Report report(KnownState state) {
+    Head head = state.head();
+    return report(head != null ? head : new Head(Long.MAX_VALUE, state.revision(), -1, 0, 0));
+  }
+
   /** The state of a record outside the database if the log lacks it, else this instance's head. */
   private Report ownReport() throws LogException {
     KnownState recorded = self.recorded();
-    if (recorded != null) {
-      Head head = recorded.head();
-      Report report =
-          report(head != null ? head : new Head(Long.MAX_VALUE, recorded.revision(), -1, 0, 0));
-      if (!isAccountedFor(report)) {
-        return report;
-      }
-    }
-    return report(known);
+    return recorded == null || isAccountedFor(report(recorded)) ? report(known) : report(recorded);
   }
 
   private boolean isAccountedFor(Report report) throws LogException {
