@@ -16,9 +16,17 @@ import dev.rowan.store.Store;
 import dev.rowan.store.request.Credentials;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The Lease service: every call is a command, so leases are read and changed in one order. */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /**
+   * Renewals of one stream that are in progress at most. With a round trip of 40 ms to the store's
+   * owner or database, that is 6,400 a second.
+   */
+  private static final int RENEWALS_MAX = 256;
+
   private final Store store;
 
   public LeaseService(Store store) {
@@ -35,7 +43,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     store.leaseRevoke(request, Credentials.current(), reply);
   }
 
-  /** Renews one lease at a time: the next request is read once the last one is answered (L-4). */
+  /** Renews several leases at a time, and answers in the order of the requests (L-4). */
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> reply) {
@@ -43,14 +51,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         (ServerCallStreamObserver<LeaseKeepAliveResponse>) reply;
     call.disableAutoRequest();
     call.setOnCancelHandler(() -> {});
-    call.request(1);
+    call.request(RENEWALS_MAX);
     return new KeepAlives(call);
   }
 
   private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
-    private boolean renewing;
-    private boolean halfClosed;
+
+    /** Completes once every request so far is answered. Used by the call's thread. */
+    private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
 
     KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
       this.call = call;
@@ -58,42 +67,32 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public void onNext(LeaseKeepAliveRequest request) {
-      synchronized (this) {
-        renewing = true;
-      }
+      var renewed = new CompletableFuture<LeaseKeepAliveResponse>();
       store.leaseKeepAlive(
-          request, Credentials.current(), Replies.of(this::renewed, call::onError));
+          request,
+          Credentials.current(),
+          Replies.of(renewed::complete, renewed::completeExceptionally));
+      // After a failure, the later stages don't run.
+      answered = answered.thenCompose(_ -> renewed.whenComplete(this::answer).thenRun(() -> {}));
     }
 
-    private void renewed(LeaseKeepAliveResponse response) {
-      call.onNext(response);
-      boolean end;
-      synchronized (this) {
-        renewing = false;
-        end = halfClosed;
-      }
-      if (end) {
-        call.onCompleted();
-      } else {
+    private void answer(LeaseKeepAliveResponse response, @Nullable Throwable failure) {
+      if (failure == null) {
+        call.onNext(response);
         call.request(1);
+      } else {
+        call.onError(failure);
       }
     }
 
     @Override
     public void onError(Throwable t) {
-      // The client has gone. Nobody gets the answer to a renewal that is under way.
+      // The client has gone. Nobody gets the answers to the renewals that are in progress.
     }
 
     @Override
     public void onCompleted() {
-      boolean end;
-      synchronized (this) {
-        halfClosed = true;
-        end = !renewing;
-      }
-      if (end) {
-        call.onCompleted();
-      }
+      var _ = answered.thenRun(call::onCompleted);
     }
   }
 
