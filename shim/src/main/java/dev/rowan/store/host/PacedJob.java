@@ -41,6 +41,11 @@ public final class PacedJob {
     Duration pause = null;
     try {
       pause = step.run();
+    } catch (RuntimeException e) {
+      // A store that stops closes its log under the step.
+      if (!timer.isShutdown()) {
+        throw e;
+      }
     } finally {
       continueAfter(pause);
     }
