@@ -3,7 +3,7 @@ package dev.rowan.dialects;
 import java.util.List;
 
 /**
- * Fills a fresh log with a history from another store, and keeps its revisions. All of it is one
+ * Adds a history from another store to a log, and keeps its revisions. All of it is one
  * transaction: nobody sees any of it before {@link #finish}, and nothing of it stays if the process
  * ends or the filling is closed before. Not thread safe.
  */

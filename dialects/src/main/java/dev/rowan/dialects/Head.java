@@ -37,6 +37,13 @@ public record Head(long position, long revision, long compactRevision, long toke
         clusterId);
   }
 
+  /** Rejects a log that has left the head from which a filling was to continue. */
+  public void checkAt(Head base) throws LogException.Conflict {
+    if (position != base.position || token != base.token) {
+      throw new LogException.Conflict("an instance of Rowan has written to it meanwhile");
+    }
+  }
+
   /** Rejects a log that has batches already: only a fresh log can be filled. */
   public void checkFresh() throws LogException.Conflict {
     if (!isFresh()) {

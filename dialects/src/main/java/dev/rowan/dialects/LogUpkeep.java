@@ -79,10 +79,11 @@ public interface LogUpkeep {
   record LogSize(long bytes, long bytesInUse) {}
 
   /**
-   * Begins to fill a fresh log. The appending thread calls it, and uses the log for nothing else
-   * until the filling is closed.
+   * Begins to add the later history of the store that this log is a copy of, as {@link
+   * RevisionLog#fill} does. Revisions may be missing, so readers may have to load the log again. A
+   * {@link History} stays, and the times of the new revisions are unknown.
    *
-   * @throws LogException.Conflict if the log isn't fresh
+   * @throws LogException.Conflict if the log has another head
    */
-  Filling fill() throws LogException;
+  Filling fillAfter(Head base) throws LogException;
 }

@@ -18,4 +18,16 @@ public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseab
 
   @Override
   void close();
+
+  /**
+   * Begins to fill a fresh log. The appending thread calls it, and uses the log for nothing else
+   * until the filling is closed.
+   *
+   * @throws LogException.Conflict if the log isn't fresh
+   */
+  default Filling fill() throws LogException {
+    Head fresh = head();
+    fresh.checkFresh();
+    return fillAfter(fresh);
+  }
 }

@@ -263,7 +263,7 @@ public final class QuorumLog implements SharedLog {
   }
 
   @Override
-  public Filling fill() {
+  public Filling fillAfter(Head base) {
     throw new UnsupportedOperationException("members of a quorum are filled before they start");
   }
 

@@ -59,8 +59,8 @@ final class PagedLog implements SharedLog {
   }
 
   @Override
-  public Filling fill() throws LogException {
-    return log.fill();
+  public Filling fillAfter(Head base) throws LogException {
+    return log.fillAfter(base);
   }
 
   @Override

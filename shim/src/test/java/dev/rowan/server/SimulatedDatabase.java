@@ -426,7 +426,7 @@ final class SimulatedDatabase {
     }
 
     @Override
-    public Filling fill() {
+    public Filling fillAfter(Head base) {
       throw new UnsupportedOperationException();
     }
 

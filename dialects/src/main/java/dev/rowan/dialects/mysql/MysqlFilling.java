@@ -14,8 +14,8 @@ final class MysqlFilling extends ServerFilling {
   private final MysqlDatabase database;
   private final String doing;
 
-  MysqlFilling(Connection connection, Head fresh, MysqlDatabase database) throws SQLException {
-    super(connection, fresh);
+  MysqlFilling(Connection connection, Head base, MysqlDatabase database) throws SQLException {
+    super(connection, base);
     this.database = database;
     this.doing = "filling " + database.name();
     MysqlPackets begin = packets();

@@ -60,8 +60,8 @@ final class MysqlLog extends ServerLog {
   }
 
   @Override
-  protected ServerFilling fill(Connection connection, Head fresh) throws SQLException {
-    return new MysqlFilling(connection, fresh, database);
+  protected ServerFilling fill(Connection connection, Head base) throws SQLException {
+    return new MysqlFilling(connection, base, database);
   }
 
   @Override

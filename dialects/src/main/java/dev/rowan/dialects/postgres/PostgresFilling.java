@@ -20,7 +20,8 @@ final class PostgresFilling extends ServerFilling {
 
   private static final String META =
       "INSERT INTO {meta} (bucket, id, blob, position)"
-          + " SELECT m.*, ? FROM unnest(?::text[], ?::bytea[], ?::bytea[]) m";
+          + " SELECT m.*, ? FROM unnest(?::text[], ?::bytea[], ?::bytea[]) m"
+          + " ON CONFLICT (bucket, id) DO UPDATE SET blob = EXCLUDED.blob, position = EXCLUDED.position";
 
   private static final String PRUNED =
       "UPDATE {store} SET pruned_revision = greatest(pruned_revision, ?)";
@@ -35,9 +36,8 @@ final class PostgresFilling extends ServerFilling {
   private final PostgresDatabase database;
   private final String doing;
 
-  PostgresFilling(Connection connection, Head fresh, PostgresDatabase database)
-      throws SQLException {
-    super(connection, fresh);
+  PostgresFilling(Connection connection, Head base, PostgresDatabase database) throws SQLException {
+    super(connection, base);
     this.database = database;
     this.doing = "filling " + database.name();
     connection.setAutoCommit(false);

@@ -56,8 +56,8 @@ final class PostgresLog extends ServerLog {
   }
 
   @Override
-  protected ServerFilling fill(Connection connection, Head fresh) throws SQLException {
-    return new PostgresFilling(connection, fresh, database);
+  protected ServerFilling fill(Connection connection, Head base) throws SQLException {
+    return new PostgresFilling(connection, base, database);
   }
 
   @Override

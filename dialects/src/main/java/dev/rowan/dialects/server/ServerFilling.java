@@ -3,8 +3,11 @@ package dev.rowan.dialects.server;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A filling in one transaction, which locks nothing. If an instance starts over the log meanwhile,
@@ -19,10 +22,15 @@ public abstract class ServerFilling implements Filling {
   private final long clusterId;
   private Runnable release = () -> {};
 
-  protected ServerFilling(Connection connection, Head fresh) {
+  /** Null unless the filling continues a history. */
+  private @Nullable Continued history;
+
+  private record Continued(ServerDatabase database, long firstRevision) {}
+
+  protected ServerFilling(Connection connection, Head base) {
     this.connection = connection;
-    this.position = fresh.position() + 1;
-    this.clusterId = fresh.clusterId();
+    this.position = base.position() + 1;
+    this.clusterId = base.clusterId();
   }
 
   @Override
@@ -30,6 +38,14 @@ public abstract class ServerFilling implements Filling {
       throws LogException {
     long token = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     Head head = new Head(position, revision, compactRevision, token, clusterId);
+    if (history instanceof Continued(ServerDatabase database, long firstRevision)) {
+      try {
+        database.sql().update(connection, Rendered.SKIP_HISTORY, prunedRevision);
+        database.sql().update(connection, Rendered.UNKNOWN_MOMENT, firstRevision);
+      } catch (SQLException e) {
+        throw database.errors().translate(e, "filling " + database.name());
+      }
+    }
     commit(head, prunedRevision);
     return head;
   }
@@ -39,6 +55,11 @@ public abstract class ServerFilling implements Filling {
 
   protected static LogException.Conflict overtaken() {
     return new LogException.Conflict("an instance of Rowan began to serve it meanwhile");
+  }
+
+  /** Keeps the history across the missing revisions, whose times are unknown. */
+  final void continueHistory(ServerDatabase database, long firstRevision) {
+    history = new Continued(database, firstRevision);
   }
 
   /** Sets what closes the connection. The server then rolls back what isn't committed. */

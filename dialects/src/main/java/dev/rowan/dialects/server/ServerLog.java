@@ -247,12 +247,15 @@ public abstract class ServerLog implements FailoverLog {
   protected abstract long awaitNotification(Duration atMost) throws InterruptedException;
 
   @Override
-  public final Filling fill() throws LogException {
+  public final Filling fillAfter(Head base) throws LogException {
     Connection connection = connections.connect("filling");
     try {
-      Head fresh = reads.head(connection).head();
-      fresh.checkFresh();
-      return fill(connection, fresh).closing(() -> connections.release(connection));
+      reads.head(connection).head().checkAt(base);
+      ServerFilling filling = fill(connection, base);
+      if (hasHistory() && !base.isFresh()) {
+        filling.continueHistory(database, base.revision() + 1);
+      }
+      return filling.closing(() -> connections.release(connection));
     } catch (SQLException e) {
       connections.release(connection);
       throw database.errors().translate(e, "filling " + database.name());
@@ -263,7 +266,7 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /** Begins the transaction of a filling. */
-  protected abstract ServerFilling fill(Connection connection, Head fresh) throws SQLException;
+  protected abstract ServerFilling fill(Connection connection, Head base) throws SQLException;
 
   /**
    * Appends a batch.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SqliteFilling implements Filling {
   private final SqliteWriter writer;
-  private final Head fresh;
+  private final Head base;
   private final Path where;
   private final long token;
 
@@ -36,13 +36,13 @@ final class SqliteFilling implements Filling {
    */
   SqliteFilling(
       SqliteWriter writer,
-      Head fresh,
+      Head base,
       Path where,
       long token,
       ByteString note,
       Consumer<@Nullable Head> ended) {
     this.writer = writer;
-    this.fresh = fresh;
+    this.base = base;
     this.where = where;
     this.token = token;
     this.note = note;
@@ -53,7 +53,7 @@ final class SqliteFilling implements Filling {
   public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
     try {
       writer.insertRows(rows);
-      writer.upsertMeta(meta, fresh.position() + 1);
+      writer.upsertMeta(meta, base.position() + 1);
     } catch (SQLException e) {
       throw SqliteErrors.translateWrite(e, "filling " + where, where);
     }
@@ -62,11 +62,14 @@ final class SqliteFilling implements Filling {
   @Override
   public Head finish(long revision, long compactRevision, long prunedRevision) throws LogException {
     try {
+      if (!base.isFresh()) {
+        writer.continueHistory(base.revision() + 1, prunedRevision);
+      }
       writer.notePruned(prunedRevision);
       if (!note.isEmpty()) {
         writer.upsertNote(note);
       }
-      if (!writer.moveHead(revision, compactRevision, token, fresh.position())) {
+      if (!writer.moveHead(revision, compactRevision, token, base.position())) {
         throw new LogException.Conflict("the head of " + where + " has moved");
       }
     } catch (SQLException e) {
@@ -77,7 +80,7 @@ final class SqliteFilling implements Filling {
     } catch (SQLException e) {
       throw new LogException.UnknownOutcome("filling " + where + ": " + e.getMessage(), e);
     }
-    Head head = new Head(fresh.position() + 1, revision, compactRevision, token, fresh.clusterId());
+    Head head = new Head(base.position() + 1, revision, compactRevision, token, base.clusterId());
     open = false;
     ended.accept(head);
     return head;

@@ -135,8 +135,8 @@ public final class SqliteLog implements RewindableLog {
   }
 
   @Override
-  public Filling fill() throws LogException {
-    return fill(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ByteString.EMPTY);
+  public Filling fillAfter(Head base) throws LogException {
+    return fill(base, ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ByteString.EMPTY);
   }
 
   /**
@@ -146,11 +146,16 @@ public final class SqliteLog implements RewindableLog {
    * @param note stored with that head; empty for none
    */
   Filling fill(long token, ByteString note) throws LogException {
-    checkOpen();
-    SqliteWriter open = writes.writer();
     Head fresh = head();
     fresh.checkFresh();
-    return new SqliteFilling(open, fresh, file.path(), token, note, this::filled);
+    return fill(fresh, token, note);
+  }
+
+  private Filling fill(Head base, long token, ByteString note) throws LogException {
+    checkOpen();
+    SqliteWriter open = writes.writer();
+    head().checkAt(base);
+    return new SqliteFilling(open, base, file.path(), token, note, this::filled);
   }
 
   /** Called at the end of a filling, with its head; with null if it was rolled back. */

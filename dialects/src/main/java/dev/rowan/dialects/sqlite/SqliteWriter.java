@@ -131,6 +131,14 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
+  /** Keeps the history across missing revisions of unknown times, without a commit. */
+  void continueHistory(long firstRevision, long prunedRevision) throws SQLException {
+    if (history != null) {
+      Sql.sqlite().update(connection, Rendered.SKIP_HISTORY, prunedRevision);
+      Sql.sqlite().update(connection, Rendered.UNKNOWN_MOMENT, firstRevision);
+    }
+  }
+
   /** Appends batches and a note in one transaction. */
   void append(List<Batch> batches, ByteString note) throws SQLException {
     upsertNote(note);
