@@ -64,7 +64,16 @@ enum CommandFlag {
       "observe <duration>",
       "How long to look for clients that write to the source directly. Default: 30s; 0s for not at all.",
       SWITCH),
-  FORCE("force", "Take over from a source that is gone for good. Also ends a freeze.", SWITCH),
+  STATUS("status", "Show who owns the store, and the copy's lag. Asks the source nothing.", SWITCH),
+  FORCE("force", "Take over from a source that is permanently lost. Also ends a freeze.", SWITCH),
+  ASSUME_STOPPED(
+      "assume-stopped",
+      "With --force: you have made sure that the members which give no answer are stopped.",
+      SWITCH),
+  ACCEPT_INCOMPLETE(
+      "accept-incomplete",
+      "With --force: take over during a new copy, and lose the writes that the copy lacks.",
+      SWITCH),
   FREEZE("freeze", "Stop the owner's writes, to restore its snapshot into a new etcd.", SWITCH),
   FOLLOW(Flag.FOLLOW, "Let the frozen store follow that etcd, which then owns it.", SWITCH),
   ENDPOINTS(

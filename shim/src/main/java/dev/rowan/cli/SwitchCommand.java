@@ -32,7 +32,7 @@ final class SwitchCommand {
       default ->
           new CommandException(
               server.failed("switch", e).getMessage()
-                  + ". Once the server answers, rowan switch --check shows who owns the store",
+                  + ". Once the server answers, rowan switch --status shows who owns the store",
               e);
     };
   }

@@ -17,7 +17,7 @@ import java.util.Map;
 final class SwitchOptions {
   static final String HELP =
       """
-      Usage: rowan switch [--check | --force | --freeze | --follow URLS] [flags]
+      Usage: rowan switch [--status | --check | --force | --freeze | --follow URLS] [flags]
       Makes a server that runs with --follow the owner of the store. It compares the copy with the
       source, and refuses while a client writes to the source directly. Then it fences the source, and
       takes its last writes and leases. Writes pause for a moment, and watches go on.
@@ -28,9 +28,14 @@ final class SwitchOptions {
 
   private static final Map<CommandFlag, Action> SWITCHES =
       Map.of(
-          CommandFlag.CHECK, Action.CHECK,
-          CommandFlag.FORCE, Action.FORCE,
-          CommandFlag.FREEZE, Action.FREEZE);
+          CommandFlag.STATUS,
+          Action.STATUS,
+          CommandFlag.CHECK,
+          Action.CHECK,
+          CommandFlag.FORCE,
+          Action.FORCE,
+          CommandFlag.FREEZE,
+          Action.FREEZE);
 
   private SwitchOptions() {}
 
@@ -49,11 +54,22 @@ final class SwitchOptions {
       FollowOptions.urls(follow).forEach(url -> request.addUrls(url.toString()));
     }
     if (actions.size() > 1) {
-      throw new UsageException("switch takes only one of --check, --force, --freeze and --follow");
+      throw new UsageException(
+          "switch takes only one of --status, --check, --force, --freeze and --follow");
     }
     request.setAction(actions.isEmpty() ? Action.SWITCH : actions.getFirst());
     request.setObserveMs(observe(given, request.getAction()).toMillis());
+    request.setAssumeStopped(isOnWithForce(CommandFlag.ASSUME_STOPPED, given, request));
+    request.setAcceptIncomplete(isOnWithForce(CommandFlag.ACCEPT_INCOMPLETE, given, request));
     return new Invocation.Switch(RemoteOptions.servers(given, env), request.build());
+  }
+
+  private static boolean isOnWithForce(
+      CommandFlag flag, Arguments given, SwitchRequest.Builder request) throws UsageException {
+    if (flag.isOn(given) && request.getAction() != Action.FORCE) {
+      throw new UsageException("--assume-stopped and --accept-incomplete are only for --force");
+    }
+    return flag.isOn(given);
   }
 
   private static Duration observe(Arguments given, Action action) throws UsageException {

@@ -13,7 +13,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Appends the source's events to the store. Each instance over a shared database does this, and the
@@ -21,12 +24,24 @@ import org.jspecify.annotations.Nullable;
  * {@link #step} runs on the thread {@code rowan-follow-events}.
  */
 final class EventCopier implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EventCopier.class);
+
+  /**
+   * While its member answers other calls, a watch may be silent for this many times of an answer.
+   * etcd sends nothing while it prepares the events of a large deletion.
+   */
+  private static final int SILENT_ANSWERS_MAX = 10;
+
   private final LocalCopy copy;
   private final Source source;
   private final Lag lag;
   private final Timing timing;
   private final Path folder;
+  private final Recopy recopy;
   private volatile @Nullable SourceWatch watch;
+
+  /** The member that was in use when the watch began, on another connection; null if unknown. */
+  private @Nullable Member watchedWith;
 
   /** The ownership's takeovers when the watch began. */
   private long takeovers;
@@ -45,7 +60,6 @@ final class EventCopier implements AutoCloseable {
   /**
    * Makes a copier.
    *
-   * @param folder for events that wait
    * @param first the watch that ran during the first copy; null if this process didn't make that
    */
   EventCopier(
@@ -53,13 +67,14 @@ final class EventCopier implements AutoCloseable {
       Source source,
       Lag lag,
       Timing timing,
-      Path folder,
+      Recopy recopy,
       @Nullable SourceWatch first) {
     this.copy = copy;
     this.source = source;
     this.lag = lag;
     this.timing = timing;
-    this.folder = folder;
+    this.recopy = recopy;
+    this.folder = recopy.directory();
     this.watch = first;
   }
 
@@ -70,13 +85,22 @@ final class EventCopier implements AutoCloseable {
 
   Duration step() throws InterruptedException {
     Ownership ownership = copy.ownership();
-    if (!FollowRows.follows(ownership) || takeovers != ownership.getTakeovers()) {
+    boolean copies = FollowRows.follows(ownership) && !ownership.getSourceAuthenticates();
+    if (!copies || takeovers != ownership.getTakeovers()) {
       close();
       unstored = List.of();
       takeovers = ownership.getTakeovers();
     }
-    if (!FollowRows.follows(ownership)) {
+    if (!copies) {
+      busy = false;
       return timing.compare();
+    }
+    if (watch == null && copy.revision() < ownership.getOvertakenAt()) {
+      busy = false;
+      unstored = List.of();
+      watchedWith = null;
+      watch = recopy.attempt(ownership);
+      return watch == null ? timing.retry() : Duration.ZERO;
     }
     if (unstored.isEmpty()) {
       SourceWatch open = watch(ownership);
@@ -99,7 +123,10 @@ final class EventCopier implements AutoCloseable {
   private @Nullable SourceWatch watch(Ownership ownership) {
     Member member = watch == null ? source.ready(ownership) : null;
     if (member != null) {
-      watch = SourceWatch.open(member, copy.revision(), folder, fragments);
+      Member own = source.connectAgain(member, ownership);
+      watch = SourceWatch.open(own, copy.revision(), folder, fragments);
+      own.closeWhenIdle();
+      watchedWith = member;
     }
     return watch;
   }
@@ -116,7 +143,7 @@ final class EventCopier implements AutoCloseable {
       return events;
     } catch (SourceWatch.Compacted e) {
       close();
-      checkNotOvertaken(ownership, e.compactRevision);
+      noteOvertaken(e.compactRevision);
       return List.of();
     } catch (StatusRuntimeException e) {
       close();
@@ -125,31 +152,46 @@ final class EventCopier implements AutoCloseable {
     }
   }
 
-  /** Whether the watch is of a member that was given up, or doesn't deliver newer revisions. */
+  /**
+   * Whether the watch delivers nothing although the source has newer revisions. A new watch races
+   * the next compaction, so one that still delivers is kept, even if its member was given up.
+   */
   private boolean isSilent(SourceWatch open, Ownership ownership) {
     Member inUse = source.ready(ownership);
     if (inUse == null) {
       return false;
     }
-    long nanos = timing.answerMax().toNanos() << silent;
-    return !inUse.url().equals(open.member.url())
-        || (lag.revisions() > 0 && lag.time().toNanos() > nanos && open.silentNanos() > nanos);
+    if (watchedWith == null && inUse.url().equals(open.member.url())) {
+      watchedWith = inUse;
+    }
+    long nanos =
+        inUse == watchedWith
+            ? SILENT_ANSWERS_MAX * timing.answerMax().toNanos()
+            : timing.poll().toNanos();
+    long limit = nanos << silent;
+    return lag.revisions() > 0 && lag.time().toNanos() > limit && open.silentNanos() > limit;
   }
 
   /**
-   * Fails unless the store has the compact revision, perhaps from another instance. A watch may
-   * begin at that revision, but etcd before 3.5.16 has dropped its deletions.
+   * Lets the source serve the clients, unless the store gets the compact revision from another
+   * instance. A watch may begin at that revision, but etcd before 3.5.16 has dropped its deletions.
    */
-  private void checkNotOvertaken(Ownership ownership, long compactRevision)
-      throws InterruptedException {
-    if (copy.store.isShared()) {
-      var _ = LocalCopy.await(copy.reach(ownership, compactRevision).exceptionally(_ -> null));
+  private void noteOvertaken(long compactRevision) throws InterruptedException {
+    for (long seen = 0;
+        copy.store.isShared() && copy.revision() < compactRevision && seen < copy.revision(); ) {
+      seen = copy.revision();
+      TimeUnit.NANOSECONDS.sleep(timing.poll().toNanos());
     }
     Ownership now = LocalCopy.await(copy.confirmed());
-    if (now.getTakeovers() == takeovers && copy.revision() < compactRevision) {
-      throw new SourceLost(
-          "the source was compacted at revision %d, and the copy has only reached revision %d"
-              .formatted(compactRevision, copy.revision()));
+    if (now.getTakeovers() == takeovers
+        && copy.revision() < compactRevision
+        && now.getOvertakenAt() < compactRevision
+        && copy.update(now, next -> next.setOvertakenAt(compactRevision).setIncomplete(true))) {
+      log.atWarn()
+          .addKeyValue("compactRevision", compactRevision)
+          .addKeyValue("revision", copy.revision())
+          .log(
+              "the source was compacted past the copy, and serves the reads until it is copied again");
     }
   }
 

@@ -12,6 +12,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.support.Throttle;
 import io.grpc.StatusRuntimeException;
@@ -21,8 +22,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,31 +44,31 @@ public final class FirstCopy implements AutoCloseable {
   private final List<URI> urls;
   private final Source.Connector connector;
   private final Duration answerMax;
-  private final long quotaBytes;
+  private final StoreConfig store;
   private final CompletableFuture<Void> stopAsked;
   private final Throttle logged = new Throttle(LOG_INTERVAL);
   private volatile double done = 1;
   private @Nullable SourceWatch watch;
+  private @Nullable String comparison;
 
   /**
    * Prepares a copy.
    *
-   * @param quotaBytes negative for no limit
    * @param stopAsked aborts the copy
    */
-  public FirstCopy(FollowConfig config, long quotaBytes, CompletableFuture<Void> stopAsked) {
-    this(config.urls(), config::connect, quotaBytes, stopAsked);
+  public FirstCopy(FollowConfig config, StoreConfig store, CompletableFuture<Void> stopAsked) {
+    this(config.urls(), config::connect, store, stopAsked);
   }
 
   FirstCopy(
       List<URI> urls,
       Source.Connector connector,
-      long quotaBytes,
+      StoreConfig store,
       CompletableFuture<Void> stopAsked) {
     this.urls = urls;
     this.connector = connector;
     this.answerMax = Timing.of(Duration.ZERO).answerMax();
-    this.quotaBytes = quotaBytes;
+    this.store = store;
     this.stopAsked = stopAsked;
   }
 
@@ -92,13 +95,16 @@ public final class FirstCopy implements AutoCloseable {
         return false;
       }
       Map.Entry<Member, StatusResponse> first = answering.entrySet().iterator().next();
-      copy(first.getKey(), first.getValue().getHeader(), target);
+      copy(first.getKey(), first.getValue(), target);
       done = 1;
       return true;
+    } catch (StatusRuntimeException e) {
+      log.atWarn().addKeyValue("error", Member.describe(e)).log("a check of the source failed");
+      return false;
     } catch (CommandException e) {
       throw new StartException("--follow: " + e.getMessage(), e);
     } finally {
-      members.forEach(member -> member.etcd.closeWhenIdle());
+      members.forEach(member -> member.closeWhenIdle());
     }
   }
 
@@ -108,7 +114,7 @@ public final class FirstCopy implements AutoCloseable {
     List<String> errors = new ArrayList<>();
     for (Member member : members) {
       try {
-        StatusResponse status = SourceChecks.checkServable(member, quotaBytes);
+        StatusResponse status = SourceChecks.checkServable(member, store.quota());
         SourceChecks.checkAlarms(member, Ownership.getDefaultInstance());
         answering.put(member, status);
       } catch (StatusRuntimeException e) {
@@ -126,18 +132,27 @@ public final class FirstCopy implements AutoCloseable {
     return answering;
   }
 
-  private void copy(Member member, ResponseHeader header, Endpoint target)
+  private void copy(Member member, StatusResponse status, Endpoint target)
       throws CommandException, LogException {
     try (RevisionLog empty = target.open(false)) {
       if (!empty.head().isFresh()) {
         return;
       }
+      SourceChecks.checkSpace(status, target);
       empty.markFollower(true);
     }
+    Stream.of(
+            SourceChecks.largerRequests(member, store.limits()),
+            SourceChecks.longerTransactions(member, store.limits()))
+        .filter(Objects::nonNull)
+        .forEach(problem ->
+            log.atWarn().addKeyValue("problem", problem).log("the source has higher limits"));
+    ResponseHeader header = status.getHeader();
     Ownership ownership =
         Ownership.newBuilder()
             .setPhase(Ownership.Phase.FOLLOWING)
             .setSourceClusterId(header.getClusterId())
+            .addAllMembers(member.members())
             .build();
     log.atInfo().addKeyValue("url", member).log("copying the source");
     close();
@@ -151,6 +166,10 @@ public final class FirstCopy implements AutoCloseable {
           .addKeyValue("revision", imported.report().head().revision())
           .addKeyValue("check", imported.note())
           .log("copied the source");
+      comparison = imported.isVerified() ? imported.note() : null;
+      if (imported.report().head().revision() < header.getRevision()) {
+        close(); // behind a load balancer, the snapshot may come from a member that lags
+      }
     } catch (CancellationException e) {
       throw new CommandException("asked to stop during the first copy", e);
     } catch (CommandException e) {
@@ -191,6 +210,11 @@ public final class FirstCopy implements AutoCloseable {
     if (logged.passes()) {
       log.atInfo().addKeyValue("percent", (int) (100 * done)).log("the first copy goes on");
     }
+  }
+
+  /** How the source has confirmed the copy; null if it hasn't, or this process made no copy. */
+  @Nullable String comparison() {
+    return comparison;
   }
 
   /** Hands over the watch that ran during the copy; null if this process made no copy. */

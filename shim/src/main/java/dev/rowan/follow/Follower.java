@@ -6,8 +6,11 @@ import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.grpc.CallGate;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
@@ -18,13 +21,15 @@ import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.store.request.Upstream;
 import dev.rowan.telemetry.metrics.Registrar;
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +51,11 @@ public final class Follower implements Upstream, AutoCloseable {
   private final SourcePoller poller;
   private final EventCopier copier;
   private final SourceKeeper keeper;
+  private final FormerSource former;
+  private final Recopy recopy;
+  private final Timing timing;
+  private final CallGate leaderGate;
+  private final CallGate loginGate;
   private final Relay relay;
   private final TakeoverService service;
   private final Map<Loop, Loop.Step> loops = new LinkedHashMap<>();
@@ -77,36 +87,35 @@ public final class Follower implements Upstream, AutoCloseable {
     Ownership ownership = store.replica().ownership();
     try {
       if (FollowRows.follows(ownership)) {
-        config.connect(source.urls(ownership).getFirst()).close();
+        config.connect(source.urls(ownership).configured().getFirst()).close();
       }
     } catch (CommandException e) {
       throw new StartException("--follow: " + e.getMessage(), e);
     }
     log.atInfo()
         .addKeyValue("phase", ownership.getPhase())
-        .addKeyValue("urls", source.urls(ownership))
+        .addKeyValue("urls", source.urls(ownership).all())
         .log("the store's ownership decides whether this server follows, and which URLs");
-    return new Follower(store, source, first.takeWatch(), folder(endpoint), timing, host);
+    return new Follower(store, source, first, folder(endpoint), timing, host);
   }
 
-  Follower(
-      Store store,
-      Source source,
-      @Nullable SourceWatch first,
-      Path folder,
-      Timing timing,
-      Host host) {
+  Follower(Store store, Source source, FirstCopy first, Path folder, Timing timing, Host host) {
     this.source = source;
     copy = new LocalCopy(store, timing.requestMax());
     lag = new Lag(copy::revision, System::nanoTime);
     rows = store.replica().rows();
-    var relayed = new RelayedRevisions();
+    var relayed = new RelayedWrites();
     var directWrites = new DirectWrites(copy, relayed, timing, folder);
     Loop polling = new Loop("revision", host, timing.retry());
     Loop keeping = new Loop("source", host, timing.retry());
     poller = new SourcePoller(copy, source, lag, timing, host.loop(), polling);
-    copier = new EventCopier(copy, source, lag, timing, folder, first);
-    keeper = new SourceKeeper(copy, source, timing, keeping);
+    this.timing = timing;
+    recopy = new Recopy(copy, source, timing, folder);
+    copier = new EventCopier(copy, source, lag, timing, recopy, first.takeWatch());
+    keeper = new SourceKeeper(copy, source, lag, timing, keeping);
+    former = new FormerSource(copy, source, timing);
+    leaderGate = CallGate.requiringLeader(this::hasLeader);
+    loginGate = CallGate.forAllCalls(this::mayServe, EtcdError.USER_EMPTY);
     relay = new Relay(copy, source, relayed, keeper, polling::wake, timing, host.memory());
     service =
         new TakeoverService(new Switch(copy, source, lag, directWrites, copier, timing), host);
@@ -116,6 +125,10 @@ public final class Follower implements Upstream, AutoCloseable {
     loops.put(
         new Loop("ownership", host, timing.retry()),
         new OwnershipKeeper(copy, directWrites, timing)::step);
+    loops.put(new Loop("former", host, timing.retry()), former::step);
+    loops.put(
+        new Loop("check", host, timing.retry()),
+        new CopyCheck(copy, source, timing, first.comparison())::step);
     register(host.metrics().register());
     store.replica().follow(this);
   }
@@ -140,8 +153,16 @@ public final class Follower implements Upstream, AutoCloseable {
         "rowan_follow_lag_seconds");
     register.gauge(
         "1 if the source takes writes after the switch, else 0.",
-        () -> keeper.hasSourceChanged() ? 1 : 0,
+        () -> former.hasChanged() ? 1 : 0,
         "rowan_follow_source_changed");
+    register.gauge(
+        "1 while the source is copied again after its compaction, else 0.",
+        () -> copy.ownership().getIncomplete() ? 1 : 0,
+        "rowan_follow_recopying");
+    register.counter(
+        "New copies that this instance has made after a compaction of the source.",
+        recopy::finished,
+        "rowan_follow_recopies_total");
   }
 
   /** Starts the threads, after the store has started. */
@@ -150,7 +171,42 @@ public final class Follower implements Upstream, AutoCloseable {
     deadlines.add(copy::rejectLate);
     deadlines.add(poller::rejectLate);
     deadlines.add(relay::rejectLate);
+    copy.store.threads().every(timing.poll(), this::checkGates);
+    skipWatches();
     loops.forEach(Loop::start);
+  }
+
+  private void checkGates() {
+    leaderGate.check();
+    loginGate.check();
+  }
+
+  /** Adds the rejections for a source that has no leader, or that requires a login. */
+  public ServerServiceDefinition guard(ServerServiceDefinition guarded) {
+    return guarded.getServiceDescriptor().getName().equals(TakeoverGrpc.SERVICE_NAME)
+        ? guarded
+        : ServerInterceptors.interceptForward(guarded, loginGate, leaderGate);
+  }
+
+  private boolean mayServe() {
+    return !copy.ownership().getSourceAuthenticates();
+  }
+
+  @Override
+  public boolean hasLeader() {
+    return !FollowRows.follows(copy.ownership()) || (!poller.isLeaderless() && mayServe());
+  }
+
+  @Override
+  public List<AlarmMember> alarms() {
+    return keeper.alarms();
+  }
+
+  private void skipWatches() {
+    Ownership ownership = copy.ownership();
+    if (FollowRows.isOvertaken(ownership)) {
+      copy.store.replica().skipWatchesTo(ownership.getOvertakenAt());
+    }
   }
 
   public BindableService service() {
@@ -162,10 +218,11 @@ public final class Follower implements Upstream, AutoCloseable {
     Ownership ownership = copy.ownership();
     return FollowState.newBuilder()
         .setPhase(ownership.getPhase())
-        .addAllUrls(source.urls(ownership).stream().map(URI::toString).toList())
+        .addAllUrls(source.urls(ownership).all().stream().map(URI::toString).toList())
         .setLagRevisions(lag.revisions())
         .setLagMs(lag.time().toMillis())
-        .setSourceChanged(keeper.hasSourceChanged())
+        .setRecopying(ownership.getIncomplete())
+        .setSourceChanged(former.hasChanged())
         .build();
   }
 
@@ -176,7 +233,9 @@ public final class Follower implements Upstream, AutoCloseable {
 
   @Override
   public void whenCurrent(LinearizableRead read) {
-    if (keeper.isAlarmedByOthers() && FollowRows.follows(copy.ownership())) {
+    if (!mayServe()) {
+      read.reject(EtcdError.USER_EMPTY.exception());
+    } else if (keeper.isAlarmedByOthers()) {
       // Another store may have taken over, and the source would lack its writes.
       read.reject(EtcdError.CORRUPT.exception());
     } else {
@@ -190,6 +249,7 @@ public final class Follower implements Upstream, AutoCloseable {
     Map<ByteString, ByteString> now = copy.store.replica().rows();
     if (!now.equals(rows)) {
       rows = now;
+      skipWatches();
       relay.ownershipMoved();
       loops.keySet().forEach(Loop::wake);
     }

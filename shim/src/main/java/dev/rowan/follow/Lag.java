@@ -85,6 +85,12 @@ final class Lag {
         now - (samples.isEmpty() ? askedNanos.orElse(now) : samples.getFirst().nanos));
   }
 
+  /** How long the oldest question has been without an answer. */
+  synchronized Duration unanswered() {
+    long now = nanoTime.getAsLong();
+    return Duration.ofNanos(now - askedNanos.orElse(now));
+  }
+
   /** Says what the source answered last. */
   synchronized String lastAnswer() {
     return answeredNanos.isEmpty()

@@ -2,6 +2,7 @@ package dev.rowan.follow;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.rowanpb.Ownership;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,7 @@ final class LocalCopy {
    * Waits for a revision of the source. After a takeover, it waits only for those that were taken.
    *
    * @param under the ownership under which the source had the revision
+   * @return fails with OWNER_CHANGED if the copy is overtaken before it has the revision
    */
   CompletableFuture<Void> reach(Ownership under, long revision) {
     var waiter =
@@ -83,6 +86,9 @@ final class LocalCopy {
             new CompletableFuture<>());
     synchronized (waiters) {
       if (!isReached(waiter)) {
+        if (FollowRows.isOvertaken(ownership())) {
+          return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
+        }
         waiters.add(waiter);
         return waiter.reached;
       }
@@ -111,12 +117,19 @@ final class LocalCopy {
   /** Ends the waits that the store's view satisfies. */
   void published() {
     List<Waiter> reached = new ArrayList<>();
+    List<Waiter> overtaken = new ArrayList<>();
     synchronized (waiters) {
       while (!waiters.isEmpty() && isReached(waiters.element())) {
         reached.add(waiters.remove());
       }
+      if (FollowRows.isOvertaken(ownership())) {
+        overtaken.addAll(waiters);
+        waiters.clear();
+      }
     }
     reached.forEach(waiter -> waiter.reached.complete(null));
+    overtaken.forEach(
+        waiter -> waiter.reached.completeExceptionally(EtcdError.OWNER_CHANGED.exception()));
   }
 
   /** Ends the waits that have timed out, as {@link Deadlines.WaitingCalls}. */
@@ -148,6 +161,27 @@ final class LocalCopy {
   /** Carries out a command of the server itself. Blocks, and throws the rejection. */
   <R> R run(Command<R> command) throws InterruptedException {
     return await(store.submit(command));
+  }
+
+  /**
+   * Changes what the ownership says about the source. Blocks.
+   *
+   * @return false if it was no longer {@code seen}, or a switch is running
+   */
+  boolean update(Ownership seen, UnaryOperator<Ownership.Builder> change)
+      throws InterruptedException {
+    if (seen.getPhase() != Ownership.Phase.FOLLOWING) {
+      return false;
+    }
+    try {
+      var _ = run(new Command.MoveOwnership(seen, change.apply(seen.toBuilder()).build(), null));
+      return true;
+    } catch (EtcdException e) {
+      if (e.error() != EtcdError.OWNER_CHANGED) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Stores a note for the other instances, or removes it. Blocks. */

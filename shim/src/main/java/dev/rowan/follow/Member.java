@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
@@ -14,16 +15,23 @@ import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
 import dev.rowan.proto.etcdserverpb.AuthStatusRequest;
 import dev.rowan.proto.etcdserverpb.AuthStatusResponse;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.Compare.CompareResult;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.rowan.proto.etcdserverpb.LeaseStatus;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.MemberListRequest;
+import dev.rowan.proto.etcdserverpb.MemberListResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
@@ -32,6 +40,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.store.request.Command;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -47,11 +56,13 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -74,16 +85,22 @@ final class Member implements AutoCloseable {
   static final long ENDED_TTL_SECONDS = 1;
 
   /** Leases that are fetched at a time. */
-  private static final int LEASES_AT_ONCE = 200;
+  static final int LEASES_AT_ONCE = 200;
 
   final LiveEtcd etcd;
   private final long clusterId;
   private final Duration answerMax;
+  private final Renewals renewals;
 
   /** The source's revisions at one moment. */
   record Position(long revision, long compactRevision) {}
 
   Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
+    this(etcd, clusterId, answerMax, new Renewals(etcd.channel()));
+  }
+
+  private Member(LiveEtcd etcd, long clusterId, Duration answerMax, Renewals renewals) {
+    this.renewals = renewals;
     this.etcd = etcd;
     this.clusterId = clusterId;
     this.answerMax = answerMax;
@@ -91,7 +108,7 @@ final class Member implements AutoCloseable {
 
   /** The same connection, with another time for each answer. */
   Member within(Duration time) {
-    return new Member(etcd, clusterId, time);
+    return new Member(etcd, clusterId, time, renewals);
   }
 
   String url() {
@@ -178,14 +195,47 @@ final class Member implements AutoCloseable {
             .formatted(this, revision, known));
   }
 
+  private static RangeRequest.Builder noKeys() {
+    return RangeRequest.newBuilder().setKey(ALL).setCountOnly(true);
+  }
+
   private ResponseHeader read(long revision, boolean serializable) {
-    var request =
-        RangeRequest.newBuilder()
-            .setKey(ALL)
-            .setCountOnly(true)
-            .setRevision(revision)
-            .setSerializable(serializable);
-    return checked(soon(KVGrpc::newBlockingStub).range(request.build()).getHeader());
+    var request = noKeys().setRevision(revision).setSerializable(serializable).build();
+    return checked(soon(KVGrpc::newBlockingStub).range(request).getHeader());
+  }
+
+  /** Tests whether the member serves the source. Doesn't block, and fails as a call would. */
+  CompletableFuture<?> probe() {
+    var answer = new CompletableFuture<RangeResponse>();
+    soon(KVGrpc::newStub)
+        .range(noKeys().build(), Replies.of(answer::complete, answer::completeExceptionally));
+    return answer.thenApply(response -> checked(response.getHeader()));
+  }
+
+  /** Lists the source's members that have started; none if this is a gRPC proxy, or no etcd. */
+  List<SourceMember> members() {
+    MemberListResponse list;
+    try {
+      var request = MemberListRequest.newBuilder().setLinearizable(true).build();
+      list = soon(ClusterGrpc::newBlockingStub).memberList(request);
+    } catch (StatusRuntimeException e) {
+      if (LiveEtcd.notServed(e.getStatus())) {
+        return List.of();
+      }
+      throw e;
+    }
+    // The proxy lists only itself, in a response without a header.
+    if (list.getHeader().getClusterId() == 0) {
+      return List.of();
+    }
+    checked(list.getHeader());
+    renewals.keepStreamsOpen();
+    return list.getMembersList().stream()
+        .filter(member -> member.getClientURLsCount() > 0)
+        .sorted(Comparator.comparingLong(member -> member.getID()))
+        .map(member ->
+            SourceMember.newBuilder().addAllClientUrls(member.getClientURLsList()).build())
+        .toList();
   }
 
   StatusResponse status() {
@@ -228,16 +278,44 @@ final class Member implements AutoCloseable {
 
   /** Whether the source refuses a deletion, which would change nothing, with CORRUPT. */
   boolean isFenced() {
+    return rejects(withoutEffect().build(), EtcdError.CORRUPT);
+  }
+
+  /** Whether the source accepts a write of this size. The request changes nothing. */
+  boolean acceptsBytes(int bytes) {
+    var large = Compare.newBuilder().setKey(ALL).setTarget(Compare.CompareTarget.VALUE);
+    large.setValue(ByteString.copyFrom(new byte[bytes]));
+    try {
+      return !rejects(withoutEffect().addCompare(large).build(), EtcdError.REQUEST_TOO_LARGE);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** Whether the source accepts a transaction of so many operations. It only reads. */
+  boolean acceptsOperations(int count) {
+    RequestOp read = RequestOp.newBuilder().setRequestRange(noKeys()).build();
+    var txn = TxnRequest.newBuilder().addAllFailure(Collections.nCopies(count, read));
+    return !rejects(txn.build(), EtcdError.TOO_MANY_OPS);
+  }
+
+  /** A write whose condition is never true. Unlike a put, it can't raise the alarm NOSPACE. */
+  private static TxnRequest.Builder withoutEffect() {
     var never = Compare.newBuilder().setKey(ALL).setResult(CompareResult.LESS).setVersion(0);
     var deletion =
         RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(ALL));
+    return TxnRequest.newBuilder().addCompare(never).addSuccess(deletion);
+  }
+
+  private boolean rejects(TxnRequest request, EtcdError error) {
     try {
-      var _ =
-          soon(KVGrpc::newBlockingStub)
-              .txn(TxnRequest.newBuilder().addCompare(never).addSuccess(deletion).build());
+      var _ = soon(KVGrpc::newBlockingStub).txn(request);
       return false;
     } catch (StatusRuntimeException e) {
-      if (is(e, EtcdError.CORRUPT)) {
+      if (is(e, error)) {
         return true;
       }
       throw e;
@@ -259,6 +337,15 @@ final class Member implements AutoCloseable {
   /** Fetches the times to live with which leases were granted, in seconds. */
   Map<Long, Long> leases(Collection<Long> ids) throws InterruptedException {
     Map<Long, Long> found = new HashMap<>();
+    timesToLive(ids)
+        .forEach((id, lease) ->
+            found.put(id, lease.getGrantedTTL() > 0 ? lease.getGrantedTTL() : ENDED_TTL_SECONDS));
+    return found;
+  }
+
+  /** Fetches the granted and the remaining times of leases. */
+  Map<Long, LeaseTimeToLiveResponse> timesToLive(Collection<Long> ids) throws InterruptedException {
+    Map<Long, LeaseTimeToLiveResponse> found = new HashMap<>();
     for (List<Long> part : Iterables.partition(ids, LEASES_AT_ONCE)) {
       var stub = soon(LeaseGrpc::newFutureStub);
       var calls =
@@ -267,17 +354,25 @@ final class Member implements AutoCloseable {
                   id -> stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()))
               .toList();
       for (int i = 0; i < part.size(); i++) {
-        long ttlSeconds = LocalCopy.await(calls.get(i)).getGrantedTTL();
-        found.put(part.get(i), ttlSeconds > 0 ? ttlSeconds : ENDED_TTL_SECONDS);
+        found.put(part.get(i), LocalCopy.await(calls.get(i)));
       }
     }
     return found;
+  }
+
+  List<ByteString> keysOf(long leaseId) {
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(true).build();
+    return soon(LeaseGrpc::newBlockingStub).leaseTimeToLive(request).getKeysList();
   }
 
   /** Sends a client's command once. Doesn't block, and the reply must not either. */
   @SuppressWarnings("unchecked") // each case has the response of its command
   <R> void send(
       Command.OfClient<R> command, Duration atMost, int answerBytesMax, StreamObserver<R> reply) {
+    if (command instanceof Command.LeaseKeepAlive(LeaseKeepAliveRequest request)) {
+      renewals.send(request, atMost, (StreamObserver<LeaseKeepAliveResponse>) reply);
+      return;
+    }
     MethodDescriptor<?, ?> method =
         switch (command) {
           case Command.Put _ -> KVGrpc.getPutMethod();
@@ -286,7 +381,7 @@ final class Member implements AutoCloseable {
           case Command.Compact _ -> KVGrpc.getCompactMethod();
           case Command.LeaseGrant _ -> LeaseGrpc.getLeaseGrantMethod();
           case Command.LeaseRevoke _ -> LeaseGrpc.getLeaseRevokeMethod();
-          case Command.LeaseKeepAlive _ -> LeaseGrpc.getLeaseKeepAliveMethod();
+          case Command.LeaseKeepAlive _ -> throw new AssertionError("a renewal needs a stream");
           case Command.LeaseTimeToLive _ -> LeaseGrpc.getLeaseTimeToLiveMethod();
           case Command.LeaseLeases _ -> LeaseGrpc.getLeaseLeasesMethod();
           case Command.Alarm _ -> MaintenanceGrpc.getAlarmMethod();
@@ -311,14 +406,20 @@ final class Member implements AutoCloseable {
 
   /** Describes a failure in a few words. */
   static String describe(Throwable failure) {
-    Status status = Status.fromThrowable(failure);
-    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return "no answer in time";
-    }
-    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
-    Throwable cause = status.getCause();
-    return text.replaceFirst("(?s)\\s*Channel Pipeline: .*", "")
-        + (cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage());
+    return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED
+        ? "no answer in time"
+        : LiveEtcd.describe(failure);
+  }
+
+  /** Whether a failure shows that the source has authentication on. */
+  static boolean needsLogin(Throwable failure) {
+    return is(failure, EtcdError.USER_EMPTY) || is(failure, EtcdError.PERMISSION_DENIED);
+  }
+
+  /** Takes no more calls, and closes the connection once the running ones have ended. */
+  void closeWhenIdle() {
+    renewals.close();
+    etcd.closeWhenIdle();
   }
 
   @Override

@@ -4,12 +4,18 @@ import com.google.protobuf.Message;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.DeleteRangeResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrantResponse;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.ResponseOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.RequestChecks;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.host.TimedCall;
@@ -38,7 +44,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * OWN         this store applies the command
- * FOLLOWING   the source does, and the client is answered once the copy has the result
+ * FOLLOWING   the source does, and the client is answered once the copy has the result, unless
+ *             the copy is overtaken
  * SWITCHING   the command waits, unless it renews a lease
  * FROZEN      a write waits, and so does a renewal, which the restored etcd wouldn't know of
  * </pre>
@@ -61,7 +68,7 @@ final class Relay implements AutoCloseable {
 
   private final LocalCopy copy;
   private final Source source;
-  private final RelayedRevisions relayed;
+  private final RelayedWrites relayed;
   private final SourceKeeper keeper;
   private final Runnable askSource;
   private final Timing timing;
@@ -83,7 +90,7 @@ final class Relay implements AutoCloseable {
   Relay(
       LocalCopy copy,
       Source source,
-      RelayedRevisions relayed,
+      RelayedWrites relayed,
       SourceKeeper keeper,
       Runnable askSource,
       Timing timing,
@@ -119,7 +126,9 @@ final class Relay implements AutoCloseable {
 
     /** Whether carrying the command out twice does no harm. */
     boolean isRepeatable() {
-      return Command.repeatable(command) || command instanceof Command.Alarm;
+      return Command.repeatable(command)
+          || command instanceof Command.Alarm
+          || (command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn));
     }
 
     void respond(R response) {
@@ -252,6 +261,9 @@ final class Relay implements AutoCloseable {
   }
 
   private <R> void send(Call<R> call, Member member, Ownership under) {
+    if (call.command instanceof Command.LeaseKeepAlive(LeaseKeepAliveRequest renewal)) {
+      relayed.addRenewal(renewal.getID());
+    }
     member.send(
         call.command,
         timing.requestMax(),
@@ -259,6 +271,9 @@ final class Relay implements AutoCloseable {
         Replies.of(
             response -> {
               if (member.isOfSource(header(response))) {
+                if (changesKeys(response)) {
+                  relayed.add(header(response).getRevision());
+                }
                 awaitCopy(call, response, under);
               } else {
                 askSource.run();
@@ -286,27 +301,43 @@ final class Relay implements AutoCloseable {
 
   private <R> void awaitCopy(Call<R> call, R response, Ownership under) {
     long revision = header(response).getRevision();
-    if (response instanceof PutResponse || (response instanceof TxnResponse txn && puts(txn))) {
-      relayed.add(revision);
-    }
-    // A stream renews one lease at a time, so it must not wait for a copy that lags.
+    // A renewal has no effect on the copy, so it must not wait for one that lags.
     boolean renewed = response instanceof LeaseKeepAliveResponse lease && lease.getTTL() > 0;
     var _ =
         copy.reach(under, renewed ? 0 : revision)
             .thenCompose(_ -> copyRest(call.command, response, under))
-            .thenCompose(_ -> copy.confirmed())
-            .whenComplete((now, failure) -> {
-              if (failure != null) {
-                // The source has applied the command, so no error may say that it had no effect.
-                call.fail(EtcdError.TIMED_OUT.exception());
-              } else if (now.getTakeovers() != under.getTakeovers() && call.isRepeatable()) {
-                route(call);
-              } else if (isKept(revision, under, now)) {
-                call.respond(withHeader(response, copy.store.identity().header(revision)));
-              } else {
-                call.fail(EtcdError.TIMED_OUT_LEADER_FAILED.exception());
-              }
+            .thenApply(_ -> true)
+            .exceptionallyCompose(failure ->
+                Member.is(failure, EtcdError.OWNER_CHANGED)
+                    ? CompletableFuture.completedFuture(false)
+                    : CompletableFuture.failedFuture(failure))
+            .thenCompose(copied ->
+                copy.confirmed().thenAccept(now -> answer(call, response, copied, under, now)))
+            .exceptionally(_ -> {
+              // The source has applied the command, so no error may say that it had no effect.
+              call.fail(EtcdError.TIMED_OUT.exception());
+              return null;
             });
+  }
+
+  /**
+   * Passes the source's response on, if the store's ownership still allows that.
+   *
+   * @param copied false if the copy was overtaken before it had the response's revision
+   */
+  private <R> void answer(
+      Call<R> call, R response, boolean copied, Ownership under, Ownership now) {
+    long revision = header(response).getRevision();
+    boolean switched = now.getTakeovers() != under.getTakeovers();
+    if (switched && call.isRepeatable()) {
+      route(call);
+    } else if (!switched && !copied && !FollowRows.isOvertaken(now)) {
+      awaitCopy(call, response, under);
+    } else if (isKept(revision, under, now)) {
+      call.respond(withHeader(response, copy.store.identity().header(revision)));
+    } else {
+      call.fail(EtcdError.TIMED_OUT_LEADER_FAILED.exception());
+    }
   }
 
   /** Whether the store has what the source did at a revision. A forced switch doesn't prove it. */
@@ -320,6 +351,10 @@ final class Relay implements AutoCloseable {
 
   /** Copies the effects that have no event. */
   private CompletableFuture<Void> copyRest(Command<?> command, Object response, Ownership under) {
+    if (FollowRows.isOvertaken(copy.ownership())) {
+      // The new copy would have to wait for this batch, or begin again.
+      return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
+    }
     if (response instanceof LeaseGrantResponse lease) {
       return copy.copy(under, Map.of(lease.getID(), lease.getTTL()), Set.of(), -1);
     }
@@ -330,9 +365,17 @@ final class Relay implements AutoCloseable {
     };
   }
 
-  private static boolean puts(TxnResponse txn) {
-    return txn.getResponsesList().stream()
-        .anyMatch(op -> op.hasResponsePut() || (op.hasResponseTxn() && puts(op.getResponseTxn())));
+  private static boolean changesKeys(Object response) {
+    return switch (response) {
+      case PutResponse _, LeaseRevokeResponse _ -> true;
+      case DeleteRangeResponse deletion -> deletion.getDeleted() > 0;
+      case TxnResponse txn -> txn.getResponsesList().stream().anyMatch(Relay::changesKeys);
+      case ResponseOp op ->
+          op.hasResponsePut()
+              || changesKeys(op.getResponseDeleteRange())
+              || (op.hasResponseTxn() && changesKeys(op.getResponseTxn()));
+      default -> false;
+    };
   }
 
   /** Every response has its header in the first field. */

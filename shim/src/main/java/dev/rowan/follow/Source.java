@@ -7,7 +7,16 @@ import dev.rowan.proto.rowanpb.Ownership;
 import io.grpc.Status;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * answered as a member of the expected cluster. Any thread; only {@link #candidate} may block.
  */
 final class Source implements AutoCloseable {
+  /** The configured members are asked alone for this part of the time for an answer. */
+  private static final int HEAD_START_PART = 6;
+
   /** Prepares a connection to a URL. */
   interface Connector {
     LiveEtcd connect(URI url) throws CommandException;
@@ -22,13 +34,15 @@ final class Source implements AutoCloseable {
 
   /** The member that is in use under an ownership. It is verified once it has answered. */
   private record Choice(
-      Member member, List<URI> urls, long clusterId, long takeovers, boolean verified) {}
+      Member member, List<URI> configured, long clusterId, long takeovers, boolean verified) {}
+
+  /** The end of a {@link Member#probe}. */
+  private record Probed(Member member, @Nullable Throwable failure) {}
 
   private final List<URI> flagged;
   private final Connector connector;
   private final Duration answerMax;
   private volatile @Nullable Choice choice;
-  private int next;
   private boolean closed;
 
   /**
@@ -42,10 +56,12 @@ final class Source implements AutoCloseable {
     this.answerMax = answerMax;
   }
 
-  List<URI> urls(Ownership ownership) {
-    return ownership.getUrlsCount() == 0
-        ? flagged
-        : ownership.getUrlsList().stream().map(URI::create).toList();
+  SourceUrls urls(Ownership ownership) {
+    List<URI> configured =
+        ownership.getUrlsCount() == 0
+            ? flagged
+            : ownership.getUrlsList().stream().map(URI::create).toList();
+    return new SourceUrls(configured, ownership.getMembersList());
   }
 
   /** Prepares a connection that belongs to the caller. */
@@ -57,29 +73,103 @@ final class Source implements AutoCloseable {
     }
   }
 
-  /** The member in use, or else a new connection to the next one. */
-  synchronized Member candidate(Ownership ownership) {
-    if (closed) {
-      throw EtcdError.STOPPED.exception();
-    }
-    List<URI> urls = urls(ownership);
-    Choice last = choice;
+  /**
+   * The member in use, or else a new connection to the first one that serves.
+   *
+   * @param atMost for the members' answers
+   * @throws SourceLost if none serves, and all configured URLs lead to another cluster
+   */
+  Member candidate(Ownership ownership, Duration atMost) throws InterruptedException {
+    SourceUrls urls = urls(ownership);
     long clusterId = ownership.getSourceClusterId();
-    if (last != null && last.urls.equals(urls) && last.clusterId == clusterId) {
+    Choice last = choice;
+    if (last != null && last.configured.equals(urls.configured()) && last.clusterId == clusterId) {
       return last.member;
     }
-    drop(last);
-    next %= urls.size();
-    Member member = connect(urls.get(next++), clusterId);
-    choice = new Choice(member, urls, clusterId, 0, false);
+    Member member = firstServing(urls, clusterId, atMost);
+    synchronized (this) {
+      drop(choice);
+      if (closed) {
+        member.close();
+        throw EtcdError.STOPPED.exception();
+      }
+      choice = new Choice(member, urls.configured(), clusterId, 0, false);
+    }
     return member;
+  }
+
+  /**
+   * Asks all members at once, so that dead ones cost no time. Configured ones have a head start.
+   */
+  private Member firstServing(SourceUrls urls, long clusterId, Duration atMost)
+      throws InterruptedException {
+    BlockingQueue<Probed> ended = new LinkedBlockingQueue<>();
+    List<Member> asked = new ArrayList<>();
+    List<Probed> failed = new ArrayList<>();
+    Deque<URI> unasked = new ArrayDeque<>(urls.learned());
+    try {
+      urls.configured().forEach(url -> asked.add(probe(url, clusterId, atMost, ended)));
+      while (failed.size() < asked.size() || !unasked.isEmpty()) {
+        long waitNanos = failed.size() < asked.size() ? answerMax.toNanos() / HEAD_START_PART : 0;
+        Probed probed = ended.poll(waitNanos, TimeUnit.NANOSECONDS);
+        if (probed == null) {
+          while (!unasked.isEmpty()) {
+            asked.add(probe(unasked.remove(), clusterId, atMost, ended));
+          }
+        } else if (probed.failure == null) {
+          asked.remove(probed.member);
+          return probed.member;
+        } else {
+          failed.add(probed);
+        }
+      }
+      throw noneServes(failed, urls.configured());
+    } finally {
+      asked.forEach(Member::close);
+    }
+  }
+
+  private Member probe(URI url, long clusterId, Duration atMost, Queue<Probed> ended) {
+    Member member = connect(url, clusterId);
+    var _ =
+        member
+            .within(atMost)
+            .probe()
+            .whenComplete((_, failure) ->
+                ended.add(new Probed(member, failure == null ? null : failure.getCause())));
+    return member;
+  }
+
+  /** An advertised address may lead anywhere, so only the configured ones prove something. */
+  private static RuntimeException noneServes(List<Probed> failed, List<URI> configured) {
+    List<Throwable> ofConfigured =
+        failed.stream()
+            .filter(probed -> configured.contains(probed.member.etcd.endpoint()))
+            .map(probed -> Objects.requireNonNull(probed.failure))
+            .toList();
+    if (ofConfigured.stream().allMatch(SourceLost.class::isInstance)) {
+      return (SourceLost) ofConfigured.getFirst();
+    }
+    if (ofConfigured.stream().anyMatch(Member::needsLogin)) {
+      return EtcdError.USER_EMPTY.exception();
+    }
+    String reasons =
+        failed.stream()
+            .map(probed ->
+                probed.failure instanceof SourceLost lost
+                    ? lost.reason
+                    : probed.member
+                        + ": "
+                        + Member.describe(Objects.requireNonNull(probed.failure)))
+            .collect(Collectors.joining("; "));
+    return Status.UNAVAILABLE.withDescription(reasons).asRuntimeException();
   }
 
   /** Notes that the candidate has answered under an ownership. */
   synchronized void verified(Member member, Ownership ownership) {
     Choice last = choice;
     if (last != null && last.member == member) {
-      choice = new Choice(member, last.urls, last.clusterId, ownership.getTakeovers(), true);
+      choice = new Choice(member, last.configured, last.clusterId, ownership.getTakeovers(), true);
     }
   }
 
@@ -97,8 +187,13 @@ final class Source implements AutoCloseable {
   private void drop(@Nullable Choice last) {
     choice = null;
     if (last != null) {
-      last.member.etcd.closeWhenIdle();
+      last.member.closeWhenIdle();
     }
+  }
+
+  /** Another connection to a member, so that a large transfer doesn't delay the short calls. */
+  Member connectAgain(Member member, Ownership ownership) {
+    return connect(member.etcd.endpoint(), ownership.getSourceClusterId());
   }
 
   /** The verified member; null if there is none, or its connection is lost. */

@@ -1,24 +1,36 @@
 package dev.rowan.follow;
 
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.AuthStatusRequest;
 import dev.rowan.proto.etcdserverpb.AuthStatusResponse;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.RequestChecks;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Command;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Refuses a source that Rowan cannot follow or take over from, and names the way round. Blocks. */
 final class SourceChecks {
   /** Earlier versions can't say whether they authenticate their clients. */
   private static final Pattern TOO_OLD = Pattern.compile("([0-2]\\.|3\\.[0-4]\\.).*");
+
+  /** Time for a request that tests a limit, which may be megabytes over a slow link. */
+  private static final Duration PROBE_MAX = Duration.ofMinutes(1);
+
+  /** Larger limits of Rowan aren't compared, because the request would burden the source. */
+  private static final int PROBED_BYTES_MAX = 32 << 20;
+
+  private static final int PROBED_OPS_MAX = 100_000;
 
   private SourceChecks() {}
 
@@ -36,12 +48,11 @@ final class SourceChecks {
                 .formatted(member, status.getVersion()));
       }
       if (member.auth().getEnabled()) {
-        throw authenticates(member);
+        throw authenticationIsOn(member);
       }
     } catch (StatusRuntimeException e) {
-      if (Member.is(e, EtcdError.USER_EMPTY)
-          || e.getStatus().getCode() == Status.Code.PERMISSION_DENIED) {
-        throw authenticates(member);
+      if (Member.needsLogin(e)) {
+        throw authenticationIsOn(member);
       }
       if (LiveEtcd.notServed(e.getStatus())) {
         throw new CommandException(
@@ -61,12 +72,61 @@ final class SourceChecks {
     return status;
   }
 
-  private static CommandException authenticates(Member member) {
+  private static CommandException authenticationIsOn(Member member) {
     return new CommandException(
         member
             + " has authentication on, and a relayed write would lose its user. Run etcdctl auth"
             + " disable there, and etcdctl auth enable at Rowan after the switch: users and roles"
             + " are copied. Or stop the clients and use rowan import");
+  }
+
+  static boolean authenticates(Member member) {
+    try {
+      return member.auth().getEnabled();
+    } catch (StatusRuntimeException e) {
+      if (Member.needsLogin(e)) {
+        return true;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Refuses a first copy that the local disk has no space for, before the source is asked for it.
+   */
+  static void checkSpace(StatusResponse status, Endpoint target) throws CommandException {
+    // SQLite holds the rows twice for a moment: in its write-ahead log, and in the file.
+    long storeBytes = target instanceof Endpoint.Sqlite ? 2 * status.getDbSizeInUse() : 0;
+    try {
+      TempFile.checkSpace(Follower.folder(target), status.getDbSize() + storeBytes);
+    } catch (IOException e) {
+      throw new CommandException(
+          ("no space for the first copy: %s. The source's snapshot has %d bytes. Enlarge the volume,"
+                  + " or compact and defragment the source")
+              .formatted(e.getMessage(), status.getDbSize()),
+          e);
+    }
+  }
+
+  /** Describes the problem if the source accepts larger requests than Rowan; else null. */
+  static @Nullable String largerRequests(Member member, RequestChecks limits) {
+    // The probe has some more bytes than its value, so equal limits reject it.
+    return limits.requestBytesMax() <= PROBED_BYTES_MAX
+            && member.within(PROBE_MAX).acceptsBytes(limits.requestBytesMax())
+        ? ("%s accepts requests of more than %d bytes, which Rowan rejects. Give Rowan the source's"
+                + " --max-request-bytes")
+            .formatted(member, limits.requestBytesMax())
+        : null;
+  }
+
+  /** Describes the problem if the source accepts longer transactions than Rowan; else null. */
+  static @Nullable String longerTransactions(Member member, RequestChecks limits) {
+    return limits.txnOpsMax() <= PROBED_OPS_MAX
+            && member.within(PROBE_MAX).acceptsOperations(limits.txnOpsMax() + 1)
+        ? ("%s accepts transactions of more than %d operations, which Rowan rejects. Give Rowan the"
+                + " source's --max-txn-ops")
+            .formatted(member, limits.txnOpsMax())
+        : null;
   }
 
   /** Refuses any alarm, except the fences that belong to an ownership. */
@@ -96,7 +156,7 @@ final class SourceChecks {
         copy.run(
             new Command.Auth<>(new AuthCommand.Status(AuthStatusRequest.getDefaultInstance())));
     if (there.getEnabled()) {
-      throw authenticates(member);
+      throw authenticationIsOn(member);
     }
     if (there.getAuthRevision() != here.getAuthRevision()) {
       throw new CommandException(

@@ -1,44 +1,42 @@
 package dev.rowan.follow;
 
-import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.store.model.FollowRows;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does the source's part of a follower's upkeep. While the store follows, it disarms the fences of
- * abandoned switches and compares the leases. After a switch, it checks that the source stays
- * fenced. {@link #step} runs on the thread {@code rowan-follow-source}.
+ * Keeps track of a source that the store follows: its alarms, members, leases and authentication.
+ * It also lifts the fences of abandoned switches, and notes when a new copy has caught up. {@link
+ * #step} runs on the thread {@code rowan-follow-source}.
  */
 final class SourceKeeper {
   private static final Logger log = LoggerFactory.getLogger(SourceKeeper.class);
 
-  /** The note that the first copy was compared with the source. */
-  private static final ByteString VERIFIED = ByteString.copyFromUtf8("verified");
-
   private final LocalCopy copy;
   private final Source source;
+  private final Lag lag;
   private final Timing timing;
   private final Loop loop;
   private long compareNanos = System.nanoTime();
 
-  /** A comparison reads the whole source, so each start tries only one. */
-  private boolean verifying = true;
+  /** The member that last listed the others. */
+  private @Nullable Member listed;
 
-  private volatile boolean alarmedByOthers;
-  private volatile boolean sourceChanged;
+  private volatile List<AlarmMember> foreignAlarms = List.of();
 
-  SourceKeeper(LocalCopy copy, Source source, Timing timing, Loop loop) {
+  SourceKeeper(LocalCopy copy, Source source, Lag lag, Timing timing, Loop loop) {
     this.copy = copy;
     this.source = source;
+    this.lag = lag;
     this.timing = timing;
     this.loop = loop;
   }
@@ -48,103 +46,116 @@ final class SourceKeeper {
     loop.wake();
   }
 
-  /** Whether the source had an alarm CORRUPT that is no fence of this store. Any thread. */
-  boolean isAlarmedByOthers() {
-    return alarmedByOthers;
+  /** The source's alarms at the last look, without the fences of this store. Any thread. */
+  List<AlarmMember> alarms() {
+    return FollowRows.follows(copy.ownership()) ? foreignAlarms : List.of();
   }
 
-  /** Whether the source of the last switch was writable or changed at the last look. Any thread. */
-  boolean hasSourceChanged() {
-    return sourceChanged;
+  /** Whether the source had an alarm CORRUPT that is no fence of this store. Any thread. */
+  boolean isAlarmedByOthers() {
+    return hasCorrupt(alarms());
+  }
+
+  private static boolean hasCorrupt(List<AlarmMember> alarms) {
+    return alarms.stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
   }
 
   Duration step() throws InterruptedException {
     Ownership ownership = copy.ownership();
-    sourceChanged = FollowRows.owns(ownership) && hasChanged(ownership);
     if (!FollowRows.follows(ownership)) {
-      alarmedByOthers = false;
+      foreignAlarms = List.of();
       return timing.compare();
     }
     Member member = source.ready(ownership);
     if (member == null) {
       return timing.retry();
     }
-    // The status names the alarms too, and costs the source no write.
-    alarmedByOthers = member.status().getErrorsCount() > 0 && disarmAbandoned(member);
-    if (System.nanoTime() - compareNanos >= 0) {
-      new SourceLeases(copy, member).copyAll(ownership, false);
-      compareNanos = System.nanoTime() + timing.compare().toNanos();
+    boolean due = member != listed || System.nanoTime() - compareNanos >= 0;
+    if (due || ownership.getSourceAuthenticates()) {
+      // A client certificate that names a user lets every other call succeed.
+      noteAuthentication(copy, ownership, SourceChecks.authenticates(member));
     }
-    if (verifying && ownership.getTakeovers() == 0) {
-      verify(member);
+    // The status names the alarms too, and costs the source no write.
+    foreignAlarms = member.status().getErrorsCount() > 0 ? disarmAbandoned(member) : List.of();
+    if (due) {
+      learnMembers(member, ownership);
+      listed = member;
+      compareNanos = System.nanoTime() + timing.compare().toNanos();
+      if (!FollowRows.isOvertaken(ownership)) {
+        new SourceLeases(copy, member).copyAll(ownership, false);
+      }
+    }
+    if (ownership.getIncomplete()) {
+      catchUp(member, ownership);
     }
     return timing.poll();
+  }
+
+  /** Stores whether the source has authentication on, if that has changed. Blocks. */
+  static void noteAuthentication(LocalCopy copy, Ownership seen, boolean on)
+      throws InterruptedException {
+    if (seen.getSourceAuthenticates() == on
+        || !copy.update(seen, next -> next.setSourceAuthenticates(on))) {
+      return;
+    }
+    if (on) {
+      log.error(
+          "the source has authentication on, so the copy is not served. Point the clients at the"
+              + " source, or run etcdctl auth disable there");
+    } else {
+      log.info("the source has authentication off again, and the copy is served");
+    }
+  }
+
+  /** A proxy lists no members, which doesn't prove that the known ones are gone. */
+  private void learnMembers(Member member, Ownership seen) throws InterruptedException {
+    List<SourceMember> members = member.members();
+    if (!members.isEmpty()
+        && !members.equals(seen.getMembersList())
+        && copy.update(seen, next -> next.clearMembers().addAllMembers(members))) {
+      log.atInfo()
+          .addKeyValue("urls", source.urls(copy.ownership()).all())
+          .log("the members of the source have changed");
+    }
+  }
+
+  /**
+   * Returns to normal service in two steps. First, writes wait for the copy again. Those that were
+   * acknowledged before are all in the revision that the source has afterwards.
+   */
+  private void catchUp(Member member, Ownership seen) throws InterruptedException {
+    if (!FollowRows.isOvertaken(seen)) {
+      LocalCopy.await(copy.reach(seen, member.revision()));
+      if (copy.update(seen, Ownership.Builder::clearIncomplete)) {
+        log.info("the copy has caught up, and serves the reads again");
+      }
+    } else if (copy.revision() >= seen.getOvertakenAt()
+        && lag.time().compareTo(timing.poll()) <= 0) {
+      boolean _ = copy.update(seen, Ownership.Builder::clearOvertakenAt);
+    }
   }
 
   /**
    * Disarms the fences that the log lists as abandoned. Such a fence can't lead to a takeover any
    * more, and each has a member id of its own. So a late disarm never lifts a newer fence.
    *
-   * @return whether an alarm CORRUPT is not of this store
+   * @return the alarms that are not of this store
    */
-  private boolean disarmAbandoned(Member member) throws InterruptedException {
+  private List<AlarmMember> disarmAbandoned(Member member) throws InterruptedException {
     List<AlarmMember> alarms = member.alarms();
     Ownership ownership = LocalCopy.await(copy.confirmed());
-    boolean others = false;
+    List<AlarmMember> foreign = new ArrayList<>();
     for (AlarmMember alarm : alarms) {
       if (Switch.isAbandoned(alarm, ownership)) {
         member.fence(AlarmAction.DEACTIVATE, alarm.getMemberID());
         log.info("lifted the fence of an abandoned switch");
-      } else if (alarm.getAlarm() == AlarmType.CORRUPT) {
-        others |= ownership.getFence() == 0 || alarm.getMemberID() != ownership.getFence();
+      } else if (ownership.getFence() == 0 || alarm.getMemberID() != ownership.getFence()) {
+        foreign.add(alarm);
       }
     }
-    if (others && !alarmedByOthers) {
+    if (hasCorrupt(foreign) && !hasCorrupt(foreignAlarms)) {
       log.error("the source has an alarm CORRUPT that this store did not raise; requests fail");
     }
-    return others;
-  }
-
-  /**
-   * Compares a new copy with the source. The process that made it may have ended before it had
-   * checked the copy, or because the check failed.
-   */
-  private void verify(Member member) throws InterruptedException {
-    verifying = false;
-    if (!copy.store.replica().rows().containsKey(VERIFIED)) {
-      try {
-        copy.note(VERIFIED, ByteString.copyFromUtf8(Comparison.of(copy, member)));
-      } catch (CommandException e) {
-        if (FollowRows.follows(LocalCopy.await(copy.confirmed()))) {
-          throw new SourceLost(String.valueOf(e.getMessage()));
-        }
-      }
-    }
-  }
-
-  /** A source that doesn't answer is stopped, as it should be, or another instance reaches it. */
-  private boolean hasChanged(Ownership ownership) {
-    for (int left = source.urls(ownership).size(); left > 0; left--) {
-      Member member = null;
-      try {
-        member = source.candidate(ownership);
-        long revision = member.revision();
-        boolean changed = revision > ownership.getTakenRevision() || !member.isFenced();
-        if (changed) {
-          log.atError()
-              .addKeyValue("url", member)
-              .addKeyValue("revision", revision)
-              .addKeyValue("takenRevision", ownership.getTakenRevision())
-              .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
-        }
-        return changed;
-      } catch (StatusRuntimeException | SourceLost e) {
-        log.atDebug().setCause(e).log("the former source doesn't answer");
-        if (member != null) {
-          source.failed(member);
-        }
-      }
-    }
-    return false;
+    return List.copyOf(foreign);
   }
 }

@@ -8,7 +8,6 @@ import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.tracing.CallTrace;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +49,7 @@ final class SourcePoller {
 
   private long takeovers;
   private @Nullable Member announced;
+  private volatile boolean leaderless;
 
   SourcePoller(
       LocalCopy copy, Source source, Lag lag, Timing timing, Supplier<Executor> home, Loop loop) {
@@ -131,54 +131,98 @@ final class SourcePoller {
     Ownership ownership = copy.ownership();
     if (!FollowRows.follows(ownership)) {
       lag.clear();
+      leaderless = false;
       runAfter(copy.reach(ownership, ownership.getTakenRevision()), reads);
       return timing.compare();
     }
     try {
       runAfter(copy.reach(ownership, ask(ownership)), reads);
+      leaderless = false;
       return timing.poll();
     } catch (StatusRuntimeException e) {
       waiting.addAll(reads);
+      leaderless = lag.unanswered().compareTo(timing.answerMax()) >= 0;
+      if (Member.needsLogin(e)) {
+        SourceKeeper.noteAuthentication(copy, ownership, true);
+      }
       throw e;
     }
   }
 
-  /** The timer rejects the reads if the copy isn't there in time. */
-  private static void runAfter(CompletableFuture<Void> reached, List<Read> reads) {
-    var _ = reached.thenRun(() -> reads.forEach(Read::run));
+  /** Whether no member has answered for longer than an election takes. Any thread. */
+  boolean isLeaderless() {
+    return leaderless;
   }
 
-  /** Asks the member in use, or else each of the others once. */
+  /** The timer rejects the reads if the copy isn't there in time. */
+  private static void runAfter(CompletableFuture<Void> reached, List<Read> reads) {
+    var _ =
+        reached.whenComplete((_, failure) -> {
+          if (failure == null) {
+            reads.forEach(Read::run);
+          } else if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
+            reads.forEach(read -> read.fail(EtcdError.OWNER_CHANGED.exception()));
+          }
+        });
+  }
+
+  /** Asks the member in use. If that fails, it looks for another one. */
   private Member.Position ask(Ownership ownership) throws InterruptedException {
     lag.asked();
-    for (int left = source.urls(ownership).size() - 1; ; left--) {
-      Member member = source.candidate(ownership);
-      try {
-        return ask(member, ownership);
-      } catch (StatusRuntimeException e) {
-        source.failed(member);
-        if (left == 0) {
-          String reason = member + ": " + Member.describe(e);
-          throw Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
+    try {
+      Member inUse = source.ready(ownership);
+      if (inUse != null) {
+        try {
+          return askCandidate(ownership);
+        } catch (StatusRuntimeException e) {
+          if (Member.needsLogin(e)) {
+            throw e;
+          }
+          log.atInfo()
+              .addKeyValue("url", inUse)
+              .addKeyValue("error", Member.describe(e))
+              .log("a member of the source has failed");
         }
-      } catch (SourceLost e) {
-        source.failed(member);
-        // After a takeover, the store's revisions are its own.
-        if (LocalCopy.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
-          throw e;
-        }
-        throw EtcdError.OWNER_CHANGED.exception();
       }
+      return askCandidate(ownership);
+    } catch (SourceLost e) {
+      // After a takeover, the store's revisions are its own.
+      if (LocalCopy.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
+        throw e;
+      }
+      throw EtcdError.OWNER_CHANGED.exception();
     }
   }
 
-  private Member.Position ask(Member member, Ownership ownership) {
+  /** An overloaded source gets more time. Otherwise no member would ever count as serving. */
+  private Member.Position askCandidate(Ownership ownership) throws InterruptedException {
+    long answerNanos = timing.answerMax().toNanos();
+    Duration atMost =
+        Duration.ofNanos(
+            Math.max(answerNanos, Math.min(4 * tookNanos, timing.requestMax().toNanos())));
+    long began = System.nanoTime();
+    Member member = null;
+    try {
+      member = source.candidate(ownership, atMost);
+      return ask(member, atMost, ownership);
+    } catch (StatusRuntimeException | SourceLost e) {
+      if (member != null) {
+        source.failed(member);
+      }
+      throw e;
+    } finally {
+      tookNanos = System.nanoTime() - began;
+    }
+  }
+
+  private Member.Position ask(Member member, Duration atMost, Ownership ownership) {
     if (takeovers != ownership.getTakeovers()) {
       takeovers = ownership.getTakeovers();
       compactRevision = -1;
     }
     long known = copy.revision();
-    Member.Position position = position(member, Math.max(compactRevision, copy.compactRevision()));
+    Member.Position position =
+        member.within(atMost).position(Math.max(compactRevision, copy.compactRevision()));
     if (position.revision() < known) {
       throw member.wentBackwards(position.revision(), known);
     }
@@ -190,18 +234,5 @@ final class SourcePoller {
       log.atInfo().addKeyValue("url", member).log("following a member of the source");
     }
     return position;
-  }
-
-  /** An overloaded source gets more time. Otherwise no member would ever count as serving. */
-  private Member.Position position(Member member, long knownCompactRevision) {
-    long nanos =
-        Math.max(
-            timing.answerMax().toNanos(), Math.min(4 * tookNanos, timing.requestMax().toNanos()));
-    long began = System.nanoTime();
-    try {
-      return member.within(Duration.ofNanos(nanos)).position(knownCompactRevision);
-    } finally {
-      tookNanos = System.nanoTime() - began;
-    }
   }
 }

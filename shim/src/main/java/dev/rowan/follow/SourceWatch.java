@@ -7,9 +7,15 @@ import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.host.MemoryBudget;
+import io.grpc.CallOptions;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import java.io.EOFException;
 import java.io.IOException;
@@ -40,8 +46,9 @@ final class SourceWatch
   /** Bytes of responses in memory, and of the events that one {@link #take} returns. */
   private static final long MEMORY_BYTES_MAX = 4L << 20;
 
-  /** Bytes of one response: a deletion of half a million keys. */
-  private static final int RESPONSE_BYTES_MAX = 32 << 20;
+  /** Bytes of one response. gRPC holds it outside the heap until all of it has arrived. */
+  private static final int RESPONSE_BYTES_MAX =
+      (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
 
   /** Bytes of the file. At this size the watch ends, once the file is read. */
   private static final long FILE_BYTES_MAX = 8L << 30;
@@ -64,7 +71,7 @@ final class SourceWatch
   private @Nullable ClientCallStreamObserver<WatchRequest> call;
 
   /** The first events of a revision whose other events come in the next fragment. */
-  private List<Event> unfinished = List.of();
+  private List<Event> unfinished = new ArrayList<>();
 
   /** A compaction has removed events that the watch needs. */
   static final class Compacted extends StatusRuntimeException {
@@ -97,18 +104,50 @@ final class SourceWatch
    * watch with RESOURCE_EXHAUSTED. With them, etcd needs minutes for a deletion of many keys.
    */
   static SourceWatch open(Member member, long fromRevision, Path folder, boolean fragments) {
-    var create =
-        WatchCreateRequest.newBuilder()
-            .setKey(Member.ALL)
-            .setRangeEnd(Member.ALL)
-            .setStartRevision(fromRevision)
-            .setFragment(fragments);
+    return open(member, from(fromRevision).setFragment(fragments), folder);
+  }
+
+  /** Begins to watch, with the previous state of each key. */
+  static SourceWatch withPrevious(Member member, long fromRevision, Path folder) {
+    return open(member, from(fromRevision).setPrevKv(true), folder);
+  }
+
+  private static WatchCreateRequest.Builder from(long revision) {
+    return WatchCreateRequest.newBuilder()
+        .setKey(Member.ALL)
+        .setRangeEnd(Member.ALL)
+        .setStartRevision(revision);
+  }
+
+  private static SourceWatch open(Member member, WatchCreateRequest.Builder create, Path folder) {
     var watch = new SourceWatch(member, folder);
-    WatchGrpc.newStub(member.led())
-        .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
-        .watch(watch)
+    MethodDescriptor<WatchRequest, WatchResponse> whole = WatchGrpc.getWatchMethod();
+    var parts = new ResponseSplitter(MEMORY_BYTES_MAX, watch::add);
+    CallOptions options =
+        CallOptions.DEFAULT
+            .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+            .withStreamTracerFactory(watch.new Arrivals());
+    ClientCalls.asyncBidiStreamingCall(
+            member.led().newCall(whole.toBuilder().setResponseMarshaller(parts).build(), options),
+            watch)
         .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
     return watch;
+  }
+
+  /** Notes each byte that arrives. A large response can take minutes over a slow link. */
+  private final class Arrivals extends ClientStreamTracer.Factory {
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (bytes > 0) {
+            activeNanos = System.nanoTime();
+          }
+        }
+      };
+    }
   }
 
   @Override
@@ -119,6 +158,13 @@ final class SourceWatch
 
   @Override
   public synchronized void onNext(WatchResponse response) {
+    add(response);
+    if (ended == null) {
+      Objects.requireNonNull(call).request(1);
+    }
+  }
+
+  private synchronized void add(WatchResponse response) {
     if (ended != null) {
       return;
     }
@@ -130,7 +176,6 @@ final class SourceWatch
       } else {
         write(response);
       }
-      Objects.requireNonNull(call).request(1);
       notifyAll();
     } catch (IOException e) {
       end(unavailable("keeping the source's events in a file: " + e.getMessage()));
@@ -179,21 +224,26 @@ final class SourceWatch
    * @throws StatusRuntimeException if the watch has ended, once all its events are taken
    */
   List<Event> take(Duration atMost) throws InterruptedException {
-    List<Event> events = new ArrayList<>(unfinished);
+    List<Event> events = unfinished;
     boolean fragment = true;
     for (WatchResponse response : responses(atMost)) {
       events.addAll(response.getEventsList());
       fragment = response.getEventsCount() == 0 ? fragment : response.getFragment();
     }
+    if (fragment
+        && !events.isEmpty()
+        && revision(events.getFirst()) == revision(events.getLast())) {
+      return List.of();
+    }
     int whole = events.size();
     while (fragment && whole > 0 && revision(events.get(whole - 1)) == revision(events.getLast())) {
       whole--;
     }
-    unfinished = List.copyOf(events.subList(whole, events.size()));
+    unfinished = new ArrayList<>(events.subList(whole, events.size()));
     return events.subList(0, whole);
   }
 
-  /** The time since the last response, or since the watch began. */
+  /** The time since the last byte arrived, or since the watch began. */
   long silentNanos() {
     return System.nanoTime() - activeNanos;
   }

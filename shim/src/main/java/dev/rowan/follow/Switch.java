@@ -1,7 +1,6 @@
 package dev.rowan.follow;
 
 import com.google.common.base.Joiner;
-import com.google.common.base.Throwables;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
@@ -11,12 +10,12 @@ import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.request.Command;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.security.SecureRandom;
@@ -27,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,20 +87,50 @@ final class Switch {
     switch (request.getAction()) {
       case FREEZE -> report.accept(freeze(ownership));
       case FOLLOW -> follow(ownership, request.getUrlsList(), report);
+      case STATUS -> report.accept(status(ownership));
       case UNRECOGNIZED -> throw new CommandException("this server doesn't know that action");
       case CHECK, SWITCH, FORCE -> {
         if (FollowRows.owns(ownership)) {
-          report.accept("Rowan owns the store, since revision " + ownership.getTakenRevision());
+          report.accept(status(ownership));
         } else if (request.getAction() == SwitchRequest.Action.FORCE) {
-          report.accept(force(ownership, cancelled));
+          report.accept(force(ownership, request, cancelled));
         } else {
           check(ownership, observe, report);
           boolean switches =
               request.getAction() == SwitchRequest.Action.SWITCH && !cancelled.getAsBoolean();
-          report.accept(switches ? takeOver(ownership) : "ready for rowan switch");
+          report.accept(
+              switches ? takeOver(withCurrentMembers(ownership)) : "ready for rowan switch");
         }
       }
     }
+  }
+
+  private String status(Ownership ownership) {
+    if (!FollowRows.follows(ownership)) {
+      return FollowRows.owns(ownership)
+          ? "Rowan owns the store, since revision " + ownership.getTakenRevision()
+          : "the store is frozen at revision " + copy.revision();
+    }
+    return String.format(
+        Locale.ROOT,
+        "%s %s at revision %d, %d revisions and %.1f s behind%s%s",
+        ownership.getPhase() == Ownership.Phase.SWITCHING ? "switching from" : "following",
+        Joiner.on(',').join(source.urls(ownership).all()),
+        copy.revision(),
+        lag.revisions(),
+        lag.time().toMillis() / 1000.0,
+        ownership.getIncomplete() ? "; copying it again after its compaction" : "",
+        ownership.getSourceAuthenticates()
+            ? "; not serving, because it has authentication on"
+            : "");
+  }
+
+  /** A member that was replaced during the check doesn't spoil the switch. */
+  private Ownership withCurrentMembers(Ownership checked) {
+    return checked.toBuilder()
+        .clearMembers()
+        .addAllMembers(copy.ownership().getMembersList())
+        .build();
   }
 
   private void check(Ownership ownership, Duration observe, Consumer<String> report)
@@ -109,17 +138,17 @@ final class Switch {
     if (ownership.getPhase() != Ownership.Phase.FOLLOWING) {
       throw new CommandException(
           ownership.getPhase() == Ownership.Phase.SWITCHING
-              ? "another switch is running. Run rowan switch --check in a few seconds"
+              ? "another switch is running. Run rowan switch --status in a few seconds"
               : "the store is frozen. Run rowan switch --follow URLS, or end the freeze with --force");
     }
-    report.accept(
-        String.format(
-            Locale.ROOT,
-            "following %s at revision %d, %d revisions and %.1f s behind",
-            Joiner.on(',').join(source.urls(ownership)),
-            copy.revision(),
-            lag.revisions(),
-            lag.time().toMillis() / 1000.0));
+    report.accept(status(ownership));
+    if (ownership.getSourceAuthenticates()) {
+      throw new CommandException(
+          "the source has authentication on. Run etcdctl auth disable there");
+    }
+    if (ownership.getIncomplete()) {
+      throw new CommandException("Rowan is copying the source again. Wait until it has caught up");
+    }
     Member member = member(ownership);
     long quota = copy.store.status().getDbSizeQuota();
     var _ = SourceChecks.checkServable(member, quota);
@@ -130,12 +159,27 @@ final class Switch {
           "the copy takes %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
               .formatted(copy.store.bytesInUse(), quota));
     }
+    checkLimits(member, report);
     LocalCopy.await(copy.reach(ownership, member.position(copy.compactRevision())));
     report.accept(Comparison.of(copy, member));
     if (observe.isPositive()) {
       report.accept("looking for direct writes for %d s".formatted(observe.toSeconds()));
-      report.accept(
-          "all %d puts came through Rowan".formatted(directWrites.observe(member, observe)));
+      directWrites.observe(member, observe, report);
+    }
+  }
+
+  /**
+   * Clients that came through Rowan have kept its limits. But a stored value may be larger, and
+   * could never be written again.
+   */
+  private void checkLimits(Member member, Consumer<String> report) throws CommandException {
+    String larger = SourceChecks.largerRequests(member, copy.store.limits());
+    if (larger != null) {
+      throw new CommandException(larger);
+    }
+    String longer = SourceChecks.longerTransactions(member, copy.store.limits());
+    if (longer != null) {
+      report.accept("warning: " + longer);
     }
   }
 
@@ -145,7 +189,7 @@ final class Switch {
     while ((member = source.ready(ownership)) == null) {
       if (System.nanoTime() - end > 0) {
         throw new CommandException(
-            "no member of the source serves; Rowan's log says why. If all are gone for good, use --force");
+            "no member of the source serves; Rowan's log says why. If all of them are permanently lost, use --force");
       }
       TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
     }
@@ -219,7 +263,7 @@ final class Switch {
       now = LocalCopy.await(copy.confirmed());
     } catch (StatusRuntimeException e) {
       throw new CommandException(
-          "the outcome of the switch is unknown: %s. Run rowan switch --check".formatted(reason),
+          "the outcome of the switch is unknown: %s. Run rowan switch --status".formatted(reason),
           e);
     }
     if (now.getTakeovers() == switching.getTakeovers()) {
@@ -229,21 +273,19 @@ final class Switch {
               + " fence, which etcdctl alarm list shows");
     }
     if (now.getFence() != switching.getFence()) {
-      throw new CommandException("another switch was first. Run rowan switch --check");
+      throw new CommandException("another switch was first. Run rowan switch --status");
     }
     return now;
   }
 
   /** Ends a switch, unless it has ended already. The {@link SourceKeeper} then lifts its fence. */
   static void abandon(LocalCopy copy, Ownership switching) throws InterruptedException {
-    List<Long> abandoned = switching.getAbandonedList();
     Ownership following =
         switching.toBuilder()
             .setPhase(Ownership.Phase.FOLLOWING)
             .clearFence()
             .clearAbandoned()
-            .addAbandoned(switching.getFence())
-            .addAllAbandoned(abandoned.subList(0, Math.min(abandoned.size(), ABANDONED_MAX - 1)))
+            .addAllAbandoned(abandonedWithFence(switching))
             .build();
     try {
       var _ = copy.run(new Command.MoveOwnership(switching, following, null));
@@ -255,20 +297,33 @@ final class Switch {
     }
   }
 
+  private static List<Long> abandonedWithFence(Ownership ownership) {
+    return Stream.concat(Stream.of(ownership.getFence()), ownership.getAbandonedList().stream())
+        .filter(fence -> fence != 0)
+        .limit(ABANDONED_MAX)
+        .toList();
+  }
+
   static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
     return alarm.getAlarm() == AlarmType.CORRUPT
         && ownership.getAbandonedList().contains(alarm.getMemberID());
   }
 
-  private String force(Ownership ownership, BooleanSupplier cancelled)
+  private String force(Ownership ownership, SwitchRequest request, BooleanSupplier cancelled)
       throws CommandException, InterruptedException {
     Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
     if (ownership.getPhase() == Ownership.Phase.FROZEN) {
       var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
       return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
     }
-    for (URI url : source.urls(ownership)) {
-      checkGone(url, ownership);
+    StoppedSource.check(source, ownership, request.getAssumeStopped());
+    boolean incomplete = ownership.getIncomplete();
+    if (incomplete && !request.getAcceptIncomplete()) {
+      throw new CommandException(
+          ("the copy ends at revision %d, and may lack later writes that Rowan acknowledged while it"
+                  + " copied the source again. If the source has no newer backup, add"
+                  + " --accept-incomplete")
+              .formatted(copy.revision()));
     }
     do {
       TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
@@ -279,44 +334,32 @@ final class Switch {
     String lastAnswer = lag.lastAnswer();
     LostWrites lostWrites = copy.store.lostWrites();
     Optional<RevisionSkip> skip =
-        lostWrites == null ? Optional.empty() : LocalCopy.await(lostWrites.skipPossibleSwitch());
-    own.setTakeovers(ownership.getTakeovers() + 1).clearFence();
+        lostWrites == null
+            ? Optional.empty()
+            : LocalCopy.await(
+                incomplete
+                    ? lostWrites.skipPast(Math.max(copy.revision(), ownership.getOvertakenAt()))
+                    : lostWrites.skipPossibleSwitch());
+    own.setTakeovers(ownership.getTakeovers() + 1)
+        .clearFence()
+        .clearOvertakenAt()
+        .clearIncomplete()
+        .clearSourceAuthenticates();
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
     String kept =
-        skip.isPresent()
-            ? ". It has raised the revision, because a failover or a restore of its database may"
-                + " have taken back an earlier switch and the writes after it"
-            : ", and has every write that it acknowledged";
+        incomplete
+            ? ". It has raised the revision, and lacks the writes after its copy"
+            : skip.isPresent()
+                ? ". It has raised the revision, because a failover or a restore of its database may"
+                    + " have taken back an earlier switch and the writes after it"
+                : ", and has every write that it acknowledged";
     return ("Rowan owns the store, since revision %d%s. %s."
             + " May be missing: what clients wrote to the source directly after revision %d, and"
             + " leases without keys that they were granted there in its last seconds. The source is"
             + " not fenced: never start it again")
         .formatted(taken, kept, lastAnswer, skip.map(RevisionSkip::from).orElse(taken));
-  }
-
-  /** Any answer shows that a member runs, also an error or a failed TLS handshake. */
-  private void checkGone(URI url, Ownership ownership) throws CommandException {
-    String answer = "";
-    try (Member member = source.connect(url, ownership.getSourceClusterId())) {
-      try {
-        long _ = member.revision();
-      } catch (StatusRuntimeException e) {
-        boolean answered =
-            member.etcd.isConnected() && e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED;
-        if (!answered
-            && Throwables.getCausalChain(e).stream().noneMatch(SSLException.class::isInstance)) {
-          return;
-        }
-        answer = " (" + Member.describe(e) + ")";
-      } catch (SourceLost e) {
-        return; // another cluster has the address
-      }
-    }
-    throw new CommandException(
-        "%s still answers%s, and could take writes. Switch without --force, or stop the source"
-            .formatted(url, answer));
   }
 
   private String freeze(Ownership ownership) throws CommandException, InterruptedException {
@@ -348,6 +391,7 @@ final class Switch {
       throw new CommandException("the store is not frozen. Run rowan switch --freeze first");
     }
     long clusterId = frozen ? Member.ANY_CLUSTER : ownership.getSourceClusterId();
+    List<SourceMember> members = frozen ? List.of() : ownership.getMembersList();
     for (String url : urls) {
       try (Member member = source.connect(URI.create(url), clusterId)) {
         ResponseHeader header = member.checked(checkNewSource(member).getHeader());
@@ -357,6 +401,7 @@ final class Switch {
           report.accept(Comparison.of(copy, member));
         }
         clusterId = header.getClusterId();
+        members = members.isEmpty() ? member.members() : members;
       }
     }
     Ownership following =
@@ -366,6 +411,11 @@ final class Switch {
             .clearFence()
             .clearUrls()
             .addAllUrls(urls)
+            .clearMembers()
+            .addAllMembers(members)
+            // A late call may raise the old fence at a new source with the same cluster id.
+            .clearAbandoned()
+            .addAllAbandoned(abandonedWithFence(ownership))
             .build();
     copy.mark(true);
     var _ = copy.run(new Command.MoveOwnership(ownership, following, null));

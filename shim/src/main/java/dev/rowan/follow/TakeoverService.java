@@ -85,7 +85,7 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
     } catch (SourceLost e) {
       call.onError(refusal(e.reason));
     } catch (StatusRuntimeException e) {
-      call.onError(refusal(Member.describe(e) + ". Run rowan switch --check to see the state"));
+      call.onError(refusal(Member.describe(e) + ". Run rowan switch --status to see the state"));
     } catch (InterruptedException e) {
       call.onError(EtcdError.STOPPED.exception());
     } catch (RuntimeException e) {

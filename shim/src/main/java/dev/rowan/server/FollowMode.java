@@ -9,6 +9,7 @@ import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.support.Parts;
 import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -30,7 +31,7 @@ final class FollowMode implements Mode {
 
   @Override
   public Store open(Opening opening) throws StartException {
-    try (var first = new FirstCopy(source, config.store().quota(), opening.stopAsked())) {
+    try (var first = new FirstCopy(source, config.store(), opening.stopAsked())) {
       opening
           .host()
           .metrics()
@@ -66,6 +67,11 @@ final class FollowMode implements Mode {
   @Override
   public BindableService takeoverService() {
     return follower().service();
+  }
+
+  @Override
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    return follower().guard(service);
   }
 
   @Override

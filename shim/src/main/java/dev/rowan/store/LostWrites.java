@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects a {@link Store} with the records of it that are kept outside its database. */
 public final class LostWrites {
+  /** More revisions than a source issues while it is copied; the default of {@code rowan bump}. */
+  private static final long UNSEEN_REVISIONS = 1_000_000_000;
+
   private final StoreParts parts;
   private final Failover failover;
 
@@ -80,6 +83,14 @@ public final class LostWrites {
         long revision = parts.state.head().revision();
         recover(new KnownState(revision, null, 0, true, 0, "an earlier switch"));
       }
+      return skipAtHead();
+    });
+  }
+
+  /** Raises a follower's revision far beyond one that its source has passed. Any thread. */
+  public CompletableFuture<Optional<RevisionSkip>> skipPast(long revision) {
+    return parts.sequencer.runBetweenBatches(() -> {
+      recover(new KnownState(revision + UNSEEN_REVISIONS, null, 0, true, 0, "the source"));
       return skipAtHead();
     });
   }

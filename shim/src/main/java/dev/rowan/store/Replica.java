@@ -1,6 +1,8 @@
 package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.model.FollowRows;
@@ -8,10 +10,15 @@ import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Upstream;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 
 /** The parts of a {@link Store} that a follower needs besides etcd's operations. Any thread. */
 public final class Replica {
+  /** In effect no limit: the time depends on the store's size. */
+  private static final Duration EXTENSION_MAX = Duration.ofDays(1);
+
   private final StoreParts parts;
 
   Replica(StoreParts parts) {
@@ -36,6 +43,46 @@ public final class Replica {
   /** Orders a client's command in this store. Unless it is the owner, it rejects the command. */
   public <R> void submitHere(Command<R> command, Caller caller, StreamObserver<R> reply) {
     parts.sequencer.submit(command, caller, reply);
+  }
+
+  /** Cancels the watchers that need revisions which the source has compacted. */
+  public void skipWatchesTo(long compactRevision) {
+    parts.hub.skipTo(compactRevision);
+  }
+
+  /** Writes the later revisions of the source, and finishes the filling. */
+  public interface Extension {
+    void write(Filling filling) throws LogException;
+  }
+
+  /**
+   * Adds revisions in one transaction, and reads the log again. Blocks.
+   *
+   * @param revision that the store must be at
+   * @throws LogException.Conflict if the store has another revision, or is no longer overtaken
+   */
+  public void extend(long revision, Extension extension) throws LogException, InterruptedException {
+    Optional<LogException> failure =
+        parts.sequencer.runUpkeep(() -> tryToExtend(revision, extension), EXTENSION_MAX);
+    // The commit may have happened despite a failure.
+    parts.sequencer.catchUp(EXTENSION_MAX);
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
+  }
+
+  /** Returns the failure, which would stop the sequencer if it were thrown there. */
+  private Optional<LogException> tryToExtend(long revision, Extension extension) {
+    Head base = parts.state.head();
+    if (base.revision() != revision || !FollowRows.isOvertaken(ownership())) {
+      return Optional.of(new LogException.Conflict("the copy has changed meanwhile"));
+    }
+    try (Filling filling = parts.log.fillAfter(base)) {
+      extension.write(filling);
+      return Optional.empty();
+    } catch (LogException e) {
+      return Optional.of(e);
+    }
   }
 
   /** Sets or removes the mark by which older versions reject the store. Blocks. */

@@ -114,7 +114,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
   }
 
   /** Whether a transaction can write nothing in either branch and nests no other (KV-57). */
-  static boolean readOnly(TxnRequest txn) {
+  public static boolean readOnly(TxnRequest txn) {
     return onlyRanges(txn.getSuccessList()) && onlyRanges(txn.getFailureList());
   }
 

@@ -68,6 +68,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +140,12 @@ public final class Store implements AutoCloseable {
   public void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
     try {
       checks.range(request);
-      reads.range(request, caller, reply);
+      UpstreamReads followed = upstreamReads();
+      if (followed == null) {
+        reads.range(request, caller, reply);
+      } else {
+        followed.range(request, caller, reply);
+      }
     } catch (EtcdException rejection) {
       reply.onError(rejection);
     }
@@ -152,10 +158,23 @@ public final class Store implements AutoCloseable {
       ServerCallStreamObserver<RangeStreamResponse> reply) {
     try {
       checks.rangeStream(request);
-      reads.rangeStream(request, checks.requestBytesMax() / 2, caller, reply);
+      UpstreamReads followed = upstreamReads();
+      if (followed != null && followed.isOvertaken()) {
+        followed.rangeInOneChunk(request, caller, reply);
+      } else {
+        reads.rangeStream(request, checks.requestBytesMax() / 2, caller, reply);
+      }
     } catch (EtcdException rejection) {
       reply.onError(rejection);
     }
+  }
+
+  /** Null if the store has no source, or has taken over from it. */
+  private @Nullable UpstreamReads upstreamReads() {
+    Upstream upstream = parts.upstream;
+    return upstream == null || parts.owns()
+        ? null
+        : new UpstreamReads(reads, upstream, replica()::ownership);
   }
 
   public void put(PutRequest request, Credentials caller, StreamObserver<PutResponse> reply) {
@@ -188,10 +207,13 @@ public final class Store implements AutoCloseable {
     }
     try {
       checks.txn(request);
-      if (RequestChecks.readOnly(request)) {
+      UpstreamReads followed = upstreamReads();
+      if (!RequestChecks.readOnly(request)) {
+        write(new Command.Txn(request), request, caller, reply);
+      } else if (followed == null) {
         reads.txn(request, caller, reply);
       } else {
-        write(new Command.Txn(request), request, caller, reply);
+        followed.txn(request, caller, reply);
       }
     } catch (EtcdException rejection) {
       reply.onError(rejection);
@@ -361,7 +383,16 @@ public final class Store implements AutoCloseable {
     if (parts.cluster.isStalled()) {
       read.reject(EtcdError.TIMED_OUT.exception());
     } else {
-      whenLinearizable(read);
+      whenLinearizable(
+          LinearizableRead.of(
+              read::run,
+              rejection -> {
+                if (UpstreamReads.isForSource(rejection)) {
+                  read.run();
+                } else {
+                  read.reject(rejection);
+                }
+              }));
     }
   }
 
@@ -408,9 +439,13 @@ public final class Store implements AutoCloseable {
         : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
   }
 
-  /** The raised alarms that this instance knows of. */
+  /** The raised alarms that this instance knows of, including those of a source. */
   public List<AlarmMember> alarms() {
-    return parts.state.alarms().committed().all();
+    List<AlarmMember> own = parts.state.alarms().committed().all();
+    Upstream upstream = parts.upstream;
+    return upstream == null
+        ? own
+        : Stream.concat(own.stream(), upstream.alarms().stream()).toList();
   }
 
   public void hash(StreamObserver<HashResponse> reply) {
@@ -486,12 +521,17 @@ public final class Store implements AutoCloseable {
     return parts.sharing != null;
   }
 
+  /** The limits of requests. */
+  public RequestChecks limits() {
+    return checks;
+  }
+
   public Identity identity() {
     return parts.role.identity();
   }
 
   public Leadership leadership() {
-    return parts.role.leadership();
+    return parts.leadership();
   }
 
   public Authenticator authenticator() {

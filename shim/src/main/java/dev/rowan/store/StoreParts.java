@@ -37,6 +37,7 @@ import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -181,6 +182,8 @@ final class StoreParts {
         new HashCalls(identity, index, log, compactionHashes, longTasks, threads.timer, timeout);
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
     history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
+    history.markGaps(
+        () -> FollowRows.gaps(state.ownership().committed().all().get(FollowRows.GAPS)));
     resources =
         new Resources(
             new ResourceSizes(log, index, threads.history, threads.timer), new ResourceWrites());
@@ -217,7 +220,7 @@ final class StoreParts {
       failover.register(register);
     }
     size.register(register);
-    role.leadership().register(host.metrics());
+    leadership().register(host.metrics());
     register.gauge(
         "Quota of the database; -1 for none.", quota::bytes, "etcd_server_quota_backend_bytes");
     register.info(
@@ -290,6 +293,13 @@ final class StoreParts {
             quota::takeRejection,
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
+  }
+
+  Leadership leadership() {
+    Upstream followed = upstream;
+    return followed == null
+        ? role.leadership()
+        : new UpstreamLeadership(role.leadership(), followed);
   }
 
   /** Whether this store decides its writes, as far as this instance knows. */

@@ -36,6 +36,9 @@ final class Faults {
   /** Whether the source is out of reach. */
   volatile boolean cut;
 
+  /** Whether watches of the source fail, so that the copy falls behind. */
+  volatile boolean watchesCut;
+
   /** The longest delay of a response of the source's watch. */
   volatile int eventMillisMax;
 

@@ -1,6 +1,10 @@
 package dev.rowan.follow;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.Message;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.raft.RaftConfig.Listener;
 import io.grpc.CallOptions;
@@ -12,17 +16,22 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.net.URI;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /** The way from one instance to the source. It loses, delays and cuts calls. Any thread. */
-final class FaultyLink implements ClientInterceptor {
+final class FaultyLink {
   private final Faults faults;
   private final Runnable crash;
   private final Runnable stall;
   private final SimulatedTakeover history;
-  private final Set<ClientCall<?, ?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<Sent<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+  /** Renewals are answered only once this many more have been sent. */
+  volatile CountDownLatch renewalsAwaited = new CountDownLatch(0);
 
   FaultyLink(Faults faults, Runnable crash, Runnable stall, SimulatedTakeover history) {
     this.faults = faults;
@@ -36,9 +45,28 @@ final class FaultyLink implements ClientInterceptor {
     open.forEach(call -> call.cancel("cut", null));
   }
 
-  @Override
-  public <Q, R> ClientCall<Q, R> interceptCall(
-      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+  void breakWatches() {
+    open.stream().filter(call -> call.watches).forEach(call -> call.cancel("cut", null));
+  }
+
+  void breakCallsTo(URI member) {
+    open.stream()
+        .filter(call -> call.member.equals(member))
+        .forEach(call -> call.cancel("cut", null));
+  }
+
+  ClientInterceptor to(URI member) {
+    return new ClientInterceptor() {
+      @Override
+      public <Q, R> ClientCall<Q, R> interceptCall(
+          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        return call(member, method, options, next);
+      }
+    };
+  }
+
+  private <Q, R> ClientCall<Q, R> call(
+      URI member, MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     boolean ofSwitch = Thread.currentThread().getName().equals("rowan-switch");
     Faults.Kind fault = ofSwitch ? faults.step() : Faults.Kind.NONE;
     if (fault == Faults.Kind.STALL) {
@@ -49,9 +77,14 @@ final class FaultyLink implements ClientInterceptor {
       crash.run();
     }
     boolean lost = fault == Faults.Kind.LOSE_REQUEST || fault == Faults.Kind.ARRIVE_LATE;
-    return lost || faults.crashed || faults.cut
+    boolean watches = "Watch".equals(method.getBareMethodName());
+    return lost || isCut(member, watches)
         ? new Unsent<>(fault == Faults.Kind.ARRIVE_LATE)
-        : new Sent<>(next.newCall(method, options), fault);
+        : new Sent<>(next.newCall(method, options), fault, member, watches);
+  }
+
+  private boolean isCut(URI member, boolean watches) {
+    return faults.crashed || faults.cut || (watches && faults.watchesCut) || !history.runs(member);
   }
 
   private final class Unsent<Q, R> extends ClientCall<Q, R> {
@@ -86,16 +119,19 @@ final class FaultyLink implements ClientInterceptor {
   /** A cut cancels it from another thread, so its methods exclude each other. */
   private final class Sent<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final Faults.Kind fault;
+    private final URI member;
+    private final boolean watches;
     private boolean cancelled;
 
-    Sent(ClientCall<Q, R> call, Faults.Kind fault) {
+    Sent(ClientCall<Q, R> call, Faults.Kind fault, URI member, boolean watches) {
       super(call);
+      this.member = member;
+      this.watches = watches;
       this.fault = fault;
     }
 
     @Override
     public synchronized void start(Listener<R> listener, Metadata headers) {
-      open.add(this);
       boolean losesResponse =
           fault == Faults.Kind.LOSE_RESPONSE || fault == Faults.Kind.CRASH_AFTER;
       super.start(
@@ -104,6 +140,12 @@ final class FaultyLink implements ClientInterceptor {
             public void onMessage(R message) {
               if (message instanceof WatchResponse) {
                 Faults.delay(history.latency, faults.eventMillisMax);
+              }
+              Faults.delay(history.transferTime(((Message) message).getSerializedSize()));
+              if (message instanceof LeaseKeepAliveResponse) {
+                boolean _ =
+                    Uninterruptibles.awaitUninterruptibly(
+                        renewalsAwaited, SimulatedTakeover.AWAIT_MAX);
               }
               if (!losesResponse) {
                 super.onMessage(message);
@@ -121,12 +163,19 @@ final class FaultyLink implements ClientInterceptor {
             }
           },
           headers);
+      open.add(this);
+      if (isCut(member, watches)) {
+        cancel("cut", null);
+      }
     }
 
     @Override
     public synchronized void sendMessage(Q message) {
       if (!cancelled) {
         super.sendMessage(message);
+        if (message instanceof LeaseKeepAliveRequest) {
+          renewalsAwaited.countDown();
+        }
       }
     }
 

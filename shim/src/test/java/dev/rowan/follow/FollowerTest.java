@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
@@ -20,13 +21,19 @@ import dev.rowan.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
@@ -37,8 +44,16 @@ import dev.rowan.store.commit.SmallStore;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,8 +116,10 @@ class FollowerTest {
     }
 
     void stop() {
-      channel.shutdownNow();
-      server.close();
+      if (!channel.isShutdown()) {
+        channel.shutdownNow();
+        server.close();
+      }
     }
   }
 
@@ -180,7 +197,7 @@ class FollowerTest {
 
     assertThat(run(0, follower, "--observe=0s"))
         .contains(
-            "0 revisions and 0.0 s behind", "HashKV at revision 3 is equal", "since revision 3");
+            "at revision 3, 0 revisions and", "HashKV at revision 3 is equal", "since revision 3");
 
     assertThat(follower.put("c", "3")).isEqualTo(4);
     assertThatThrownBy(() -> source.put("c", "4")).hasMessageContaining("corrupt cluster");
@@ -403,19 +420,210 @@ class FollowerTest {
     assertThat(follower().put("b", "")).isEqualTo(relayed + 1);
   }
 
-  @Test
-  void aCompactionPastTheCopyEndsTheServer() throws Exception {
-    Running source = source();
-    follower().stop();
-    source.put("a", "1");
-    var _ =
-        source
-            .kv()
-            .compact(CompactionRequest.newBuilder().setRevision(source.put("a", "2")).build());
+  private static void compact(Running server, long revision) {
+    var _ = server.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+  }
 
-    assertThat(follower().failure.join())
-        .isInstanceOf(SourceLost.class)
-        .hasMessageContaining("compacted at revision 3, and the copy has only reached revision 1");
+  private static void delete(Running server, String key) {
+    var _ =
+        server
+            .kv()
+            .deleteRange(
+                DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
+  }
+
+  private static String page(Running server, String path) throws Exception {
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      var request = HttpRequest.newBuilder(URI.create(server.url() + path)).build();
+      return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    }
+  }
+
+  /** Opens a watch that requires a leader, and returns the failure that ends it. */
+  private static CompletableFuture<Throwable> watchRequiringLeader(Running server) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    var created = new CompletableFuture<WatchResponse>();
+    var ended = new CompletableFuture<Throwable>();
+    WatchGrpc.newStub(server.channel)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .watch(Replies.of(created::complete, ended::complete))
+        .onNext(
+            WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Member.ALL))
+                .build());
+    assertThat(created.join().getCreated()).isTrue();
+    return ended;
+  }
+
+  @Test
+  void sourceThatWasCompactedPastTheCopyIsCopiedAgainAndTheHistoryMarksTheGap() throws Exception {
+    String archive = "--backup-url=" + Files.createDirectory(folder.resolve("archive")).toUri();
+    Running source = source();
+    Running before = follower("--history-retention=1h", archive);
+    before.put("changed", "first");
+    before.put("changed", "second");
+    before.put("deleted", "1");
+    long copied = before.put("kept", "1");
+    before.stop();
+    source.put("changed", "missed");
+    delete(source, "deleted");
+    source.put("changed", "third");
+    long compacted = source.put("added", "1");
+    compact(source, compacted);
+
+    Running follower = follower("--history-retention=1h", archive);
+
+    assertThat(follower.get("changed")).containsExactly("third");
+    assertThat(follower.put("relayed", "1")).isEqualTo(compacted + 1);
+    await().until(() -> !follower.state().getRecopying());
+    assertThat(run(0, follower, "--observe=0s")).contains("since revision " + (compacted + 1));
+    assertThat(follower.get("deleted")).isEmpty();
+    assertThat(follower.get("kept")).containsExactly("1");
+    String at = "--endpoints=" + follower.url();
+    assertThat(command(0, List.of("show", "changed", "--at=2", at))).contains("first");
+    assertThat(command(1, List.of("show", "kept", "--at=" + (copied + 1), at)))
+        .contains("gap of the history", "are %d and %d".formatted(copied, compacted));
+    assertThat(command(0, List.of("history", "changed", at)))
+        .contains("gap between the revisions %d and %d".formatted(copied, compacted));
+    await().until(() -> page(follower, "/metrics").contains("rowan_follow_recopies_total 1"));
+    await()
+        .ignoreExceptions()
+        .until(() -> command(0, List.of("backup", "verify", archive)) != null);
+    assertThat(follower.failure).isNotDone();
+  }
+
+  @Test
+  void restoredSourceThatWasCompactedPastTheCopyIsNotMergedWithIt() throws Exception {
+    Running first = source();
+    first.put("a", "old");
+    first.stop();
+    Path file = folder.resolve("source/rowan.db");
+    Path old = Files.copy(file, folder.resolve("old.db"));
+    Running source = source();
+    Running follower = follower();
+    follower.put("a", "acknowledged");
+    follower.stop();
+    source.stop();
+    Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+    // Its record shows the loss, so it skips revisions and compacts.
+    source();
+
+    assertThat(follower().failure.join()).hasMessageContaining("Was it restored from a backup?");
+  }
+
+  @Test
+  void followerWithoutItsSourceHasNoLeaderUntilTheSourceReturns() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    var ended = watchRequiringLeader(follower);
+
+    source.stop();
+
+    assertThat(ended.join()).hasMessageContaining("etcdserver: no leader");
+    assertThat(page(follower, "/health")).contains("RAFT NO LEADER");
+    assertThat(page(follower, "/metrics")).contains("etcd_server_has_leader 0");
+    assertThat(run(0, follower, "--status")).startsWith("following " + source.url());
+    source();
+    await().until(() -> page(follower, "/health").contains("true"));
+  }
+
+  @Test
+  void alarmOfTheSourceShowsInTheFollowersHealth() throws Exception {
+    Running source = source();
+    Running follower = follower();
+
+    source.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 7);
+
+    await().until(() -> page(follower, "/health").contains("ALARM NOSPACE"));
+    assertThat(page(follower, "/health?exclude=NOSPACE")).contains("true");
+    source.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, 7);
+    await().until(() -> page(follower, "/health").contains("true"));
+  }
+
+  @Test
+  void copyIsNotServedOnceTheSourceAuthenticatesEvenAfterARestart() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    follower.put("secret", "1");
+    var ended = watchRequiringLeader(follower);
+
+    enableAuthentication(source);
+
+    assertThat(ended.join()).hasMessageContaining("user name is empty");
+    follower.stop();
+    source.stop();
+    Running again = follower();
+    var stale = RangeRequest.newBuilder().setKey(Member.ALL).setSerializable(true).build();
+    assertThatThrownBy(() -> again.kv().range(stale)).hasMessageContaining("user name is empty");
+    assertThat(run(1, again, "--check")).contains("authentication on");
+  }
+
+  @Test
+  void sourceWithHigherLimitsIsFollowedButLargerRequestsPreventTheSwitch() throws Exception {
+    start("source", sourcePort, "--max-request-bytes=5000000", "--max-txn-ops=500");
+    Running follower = follower();
+
+    assertThat(run(1, follower, "--observe=0s")).contains("--max-request-bytes");
+    follower.stop();
+    assertThat(run(0, follower("--max-request-bytes=5000000"), "--observe=0s"))
+        .contains("warning", "--max-txn-ops");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "renew, true, still renews leases at the source directly: 1 of them",
+    "renew, false, the renewals of 1 leases",
+    "delete, true, did not come through Rowan",
+    "delete, false, puts came through Rowan"
+  })
+  void checkFindsClientsThatOnlyRenewOrDeleteAtTheSource(
+      String action, boolean direct, String message) throws Exception {
+    Running source = source();
+    Running follower = follower();
+    var _ =
+        LeaseGrpc.newBlockingStub(source.channel)
+            .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+    var _ = source.kv().put(SmallStore.request("lock", "").setLease(7).build());
+    Running target = direct ? source : follower;
+    var stop = new AtomicBoolean();
+    var client =
+        CompletableFuture.runAsync(() -> {
+          while (!stop.get()) {
+            follower.put("key", "1");
+            if (action.equals("delete")) {
+              delete(target, "key");
+            } else {
+              var renewed = new CompletableFuture<Object>();
+              var stream =
+                  LeaseGrpc.newStub(target.channel)
+                      .leaseKeepAlive(
+                          Replies.of(renewed::complete, renewed::completeExceptionally));
+              stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
+              stream.onCompleted();
+              renewed.join();
+            }
+          }
+        });
+
+    String printed = run(direct ? 1 : 0, follower, "--check", "--observe=3s");
+    stop.set(true);
+    client.join();
+
+    assertThat(printed).contains(message);
+  }
+
+  @Test
+  void forceDoesNotTakeASilentMemberForAStoppedOne() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    source.stop();
+
+    try (var silent = new ServerSocket(sourcePort, 50, InetAddress.getLoopbackAddress())) {
+      assertThat(run(1, follower, "--force"))
+          .contains(silent.getLocalPort() + ": no answer in time", "--assume-stopped");
+      assertThat(run(0, follower, "--force", "--assume-stopped")).contains("Rowan owns the store");
+    }
   }
 
   /** The source is put back to an old copy of its file, and then gets this many other writes. */
@@ -508,6 +716,7 @@ class FollowerTest {
         "--follow=https://etcd:2379 --follow-cert=c | must be used together",
         "--follow=http://etcd:2379 --initial-cluster=default=http://localhost:2380 | Follow with one server",
         "switch --check --force | only one of",
+        "switch --assume-stopped | only for --force",
         "switch --freeze --observe=1s | only for a switch",
         "switch --observe=1h | at most 10m",
         "switch --observe=30 | a duration",

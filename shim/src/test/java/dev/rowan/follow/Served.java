@@ -7,9 +7,13 @@ import dev.rowan.api.rpc.LeaseService;
 import dev.rowan.api.rpc.MaintenanceService;
 import dev.rowan.api.rpc.WatchService;
 import dev.rowan.backup.snapshot.Snapshots;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
+import dev.rowan.proto.etcdserverpb.MemberListRequest;
+import dev.rowan.proto.etcdserverpb.MemberListResponse;
 import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.RequestChecks;
 import dev.rowan.store.Store;
@@ -23,7 +27,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +39,7 @@ final class Served implements AutoCloseable {
   /** Small requests make the source send fragments. A lease may be as short as a second. */
   private static final int REQUEST_BYTES_MAX = 1024;
 
-  private static final StoreConfig CONFIG =
+  static final StoreConfig CONFIG =
       new StoreConfig(
           Duration.ofSeconds(30),
           Duration.ZERO,
@@ -49,6 +55,10 @@ final class Served implements AutoCloseable {
 
   final Store store;
   final ManagedChannel client;
+
+  /** The client URL of each member that this store lists. All of them lead to it. */
+  volatile List<URI> members = List.of();
+
   private final String name = InProcessServerBuilder.generateName();
   private final Server server;
 
@@ -74,10 +84,20 @@ final class Served implements AutoCloseable {
             .addService(new LeaseService(store))
             .addService(new AuthService(store, null, new Passwords(4)))
             .addService(new MaintenanceService(store, new Snapshots(store, folder)))
+            .addService(new Members())
             .addService(takeover)
             .build()
             .start();
     client = connect();
+  }
+
+  private final class Members extends ClusterGrpc.ClusterImplBase {
+    @Override
+    public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
+      var list = MemberListResponse.newBuilder().setHeader(store.identity().header(0));
+      members.forEach(url -> list.addMembersBuilder().addClientURLs(url.toString()));
+      Replies.answer(reply, list.build());
+    }
   }
 
   ManagedChannel connect(ClientInterceptor... interceptors) {

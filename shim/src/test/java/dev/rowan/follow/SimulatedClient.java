@@ -44,11 +44,21 @@ final class SimulatedClient implements Runnable {
     while (!history.ended) {
       boolean direct = random.nextInt(4) == 0;
       Served server = direct ? history.source() : history.anyInstance(random).served;
+      if (direct && !history.directCalls.readLock().tryLock()) {
+        continue;
+      }
       try {
         call(server.client, direct);
       } catch (StatusRuntimeException e) {
-        if (history.calm && !direct && !Member.is(e, EtcdError.LEASE_NOT_FOUND)) {
+        if (history.calm
+            && !promises.mayFail
+            && !direct
+            && !Member.is(e, EtcdError.LEASE_NOT_FOUND)) {
           promises.broken("a request failed without a fault: " + e.getStatus());
+        }
+      } finally {
+        if (direct) {
+          history.directCalls.readLock().unlock();
         }
       }
       Faults.delay(random, 8);

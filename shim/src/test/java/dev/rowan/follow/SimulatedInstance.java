@@ -2,7 +2,11 @@ package dev.rowan.follow;
 
 import com.google.common.base.Throwables;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.ChangedLog;
@@ -12,6 +16,7 @@ import dev.rowan.store.model.FollowRows;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +34,9 @@ final class SimulatedInstance implements AutoCloseable {
   /**
    * Starts an instance.
    *
-   * @param first the watch of the first copy; null at later starts
+   * @param first hands its watch to the first instance that starts
    */
-  SimulatedInstance(SimulatedTakeover history, @Nullable SourceWatch first)
-      throws LogException, IOException {
+  SimulatedInstance(SimulatedTakeover history, FirstCopy first) throws LogException, IOException {
     this.history = history;
     link = new FaultyLink(faults, this::crash, this::stall, history);
     Host host = Host.of(MemoryBudget.ofHeap(), this::failed);
@@ -41,7 +45,7 @@ final class SimulatedInstance implements AutoCloseable {
     var source =
         new Source(
             List.of(SimulatedTakeover.url(0)),
-            url -> history.connect(url, link),
+            url -> history.connect(url, link.to(url)),
             history.timing.answerMax());
     follower = new Follower(store, source, first, history.folder, history.timing, host);
     store.start();
@@ -75,6 +79,9 @@ final class SimulatedInstance implements AutoCloseable {
       case "awaitAppend" -> {
         return history.awaitAppend((Duration) arguments[0]);
       }
+      case "fillAfter" -> {
+        return new BufferedFilling((Head) arguments[0]);
+      }
       case "append" -> {
         append((Batch) arguments[0]);
         return null;
@@ -88,6 +95,38 @@ final class SimulatedInstance implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** Other instances use the file's only writer too, so the transaction is made at the end. */
+  private final class BufferedFilling implements Filling {
+    private final Head base;
+    private final List<LogRow> rows = new ArrayList<>();
+    private final List<MetaRow> meta = new ArrayList<>();
+
+    BufferedFilling(Head base) {
+      this.base = base;
+    }
+
+    @Override
+    public void add(List<LogRow> moreRows, List<MetaRow> moreMeta) {
+      rows.addAll(moreRows);
+      meta.addAll(moreMeta);
+    }
+
+    @Override
+    public Head finish(long revision, long compactRevision, long prunedRevision)
+        throws LogException {
+      synchronized (history.database) {
+        checkAlive();
+        try (Filling filling = history.database.fillAfter(base)) {
+          filling.add(rows, meta);
+          return filling.finish(revision, compactRevision, prunedRevision);
+        }
+      }
+    }
+
+    @Override
+    public void close() {}
   }
 
   private void append(Batch batch) throws LogException {

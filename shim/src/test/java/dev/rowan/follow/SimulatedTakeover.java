@@ -29,6 +29,8 @@ import dev.rowan.proto.etcdserverpb.SnapshotRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.proto.rowanpb.SwitchRequest;
@@ -39,8 +41,10 @@ import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Command;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -60,6 +64,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -69,9 +75,9 @@ import org.awaitility.Awaitility;
  * draws the requests and the faults, but not the timing of the threads.
  */
 final class SimulatedTakeover implements AutoCloseable {
-  private static final Duration AWAIT_MAX = Duration.ofMinutes(1);
+  static final Duration AWAIT_MAX = Duration.ofMinutes(1);
   private static final int CLIENTS = 3;
-  private static final int ROUNDS = 8;
+  private static final int ROUNDS = 10;
 
   /** More steps than a switch with a few leases has. */
   private static final int STEPS_MAX = 22;
@@ -92,11 +98,21 @@ final class SimulatedTakeover implements AutoCloseable {
   /** Whether the source will be lost for good, and whether it is. */
   final boolean losesSource;
 
+  /** Clients hold the read lock during a call to the source. */
+  final ReadWriteLock directCalls = new ReentrantReadWriteLock();
+
   volatile boolean sourceLost;
   volatile boolean ended;
 
   private final SplittableRandom random;
   private final Set<String> seen;
+  private final FirstCopy first;
+  private final SimulatedOperator operator;
+
+  /** The delay of each message from the source, and the bytes that its link carries a second. */
+  private final Duration messageDelay;
+
+  private final long bytesPerSecond;
   private final List<Served> sources = new CopyOnWriteArrayList<>();
   private final List<SimulatedInstance> instances = new CopyOnWriteArrayList<>();
   private final List<Thread> clients = new ArrayList<>();
@@ -131,23 +147,51 @@ final class SimulatedTakeover implements AutoCloseable {
             Duration.ofMillis(10),
             Duration.ofSeconds(20),
             calm ? AWAIT_MAX : Duration.ofMillis(250),
-            Duration.ofMillis(random.nextBoolean() ? 100 : 60_000),
+            Duration.ofMillis(random.nextBoolean() ? 100 : 2_000),
             Duration.ofSeconds(30));
-    sources.add(Served.owner(endpoint("source-0"), SmallStore.host()));
+    boolean far = random.nextInt(4) == 0;
+    messageDelay = Duration.ofMillis(far ? 2 : 0);
+    bytesPerSecond = far ? 1_000_000 : Long.MAX_VALUE;
+    operator = new SimulatedOperator(this, random, seen);
+    addSource(endpoint("source-0"));
     for (int i = random.nextInt(4); i > 0; i--) {
       var _ =
           KVGrpc.newBlockingStub(source().client).put(SmallStore.request("old" + i, "").build());
     }
-    try (var first = new FirstCopy(List.of(url(0)), this::connect, -1, new CompletableFuture<>())) {
-      assertThat(first.attempt(endpoint("follower"))).isTrue();
-      database = endpoint("follower").open(true);
-      watched = new AtomicLongArray(shared ? 2 : 1);
-      for (int i = 0; i < watched.length(); i++) {
-        watched.set(i, 1);
-        instances.add(new SimulatedInstance(this, first.takeWatch()));
-        watch(i);
-      }
+    first = new FirstCopy(List.of(url(0)), this::connect, Served.CONFIG, new CompletableFuture<>());
+    assertThat(first.attempt(endpoint("follower"))).isTrue();
+    database = endpoint("follower").open(true);
+    watched = new AtomicLongArray(shared ? 2 : 1);
+    for (int i = 0; i < watched.length(); i++) {
+      watched.set(i, 1);
+      instances.add(new SimulatedInstance(this, first));
+      watch(i);
     }
+  }
+
+  /** Starts a source of three members, of which the follower is given only the first. */
+  private void addSource(Endpoint endpoint) throws LogException, IOException {
+    Served source = Served.owner(endpoint, SmallStore.host());
+    int number = sources.size();
+    source.members = IntStream.range(0, 3).mapToObj(member -> url(number, member)).toList();
+    sources.add(source);
+    operator.record(source);
+  }
+
+  boolean runs(URI member) {
+    return sources.get(member.getPort() - 1).members.contains(member);
+  }
+
+  Duration transferTime(int bytes) {
+    return messageDelay.plusNanos(bytes * 1_000_000_000L / bytesPerSecond);
+  }
+
+  List<SimulatedInstance> instances() {
+    return instances;
+  }
+
+  Ownership ownership() {
+    return ownership;
   }
 
   private Endpoint endpoint(String name) {
@@ -155,7 +199,11 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   static URI url(int source) {
-    return URI.create("http://source:" + (source + 1));
+    return url(source, 0);
+  }
+
+  static URI url(int source, int member) {
+    return URI.create("http://member" + member + ":" + (source + 1));
   }
 
   LiveEtcd connect(URI url, ClientInterceptor... link) {
@@ -185,6 +233,9 @@ final class SimulatedTakeover implements AutoCloseable {
       if (row.id().equals(FollowRows.OWNERSHIP)) {
         Ownership next = FollowRows.ownership(Objects.requireNonNull(row.blob()));
         seen.add(ownership.getPhase() + " to " + next.getPhase());
+        if (FollowRows.isOvertaken(next)) {
+          seen.add("new copy");
+        }
         ownership = next;
         checkOneWriter();
       }
@@ -227,9 +278,12 @@ final class SimulatedTakeover implements AutoCloseable {
             Replies.of(
                 response -> {
                   synchronized (watched) {
+                    if (instances.get(number) != instance) {
+                      return;
+                    }
                     if (response.getCanceled()) {
-                      promises.broken("a watcher was cancelled: " + response);
-                    } else if (instances.get(number) == instance) {
+                      resume(number, response);
+                    } else {
                       watched.set(
                           number, promises.watched(watched.get(number), response.getEventsList()));
                     }
@@ -243,22 +297,38 @@ final class SimulatedTakeover implements AutoCloseable {
         .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
   }
 
+  /**
+   * Continues a watch at the compact revision. The source's events stand in for the missed ones.
+   */
+  private void resume(int number, WatchResponse cancellation) {
+    long last = watched.get(number);
+    List<Event> missed = operator.compactedEvents(last, cancellation.getCompactRevision());
+    if (missed == null) {
+      promises.broken("a watcher was cancelled: " + cancellation);
+    } else {
+      watched.set(number, promises.watched(last, missed));
+      Context.ROOT.run(() -> watch(number));
+    }
+  }
+
   void run() throws Exception {
     for (int i = 1; i <= CLIENTS; i++) {
       clients.add(Thread.ofPlatform().start(new SimulatedClient(this, random.split(), i)));
     }
     for (int round = 0; round < ROUNDS; round++) {
       awaitWrites();
-      switch (random.nextInt(calm ? 4 : 8)) {
+      switch (random.nextInt(calm ? 7 : 11)) {
         case 0 -> compact();
-        case 1, 2, 3, 4 -> moveOwnership();
-        case 5 -> cut();
-        case 6 -> anyInstance(random).crash();
+        case 1, 2, 3, 7 -> moveOwnership();
+        case 4, 5, 6 -> operator.act();
+        case 8 -> cut();
+        case 9 -> anyInstance(random).crash();
         default -> deliverLateAlarms();
       }
       recover();
     }
     deliverLateAlarms();
+    awaitCompleteCopy();
     if (losesSource && FollowRows.follows(ownership)) {
       loseSource();
     }
@@ -281,7 +351,18 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  private void await(String what, Callable<Boolean> condition) {
+  /** Waits until the copy has everything that was compacted, and serves the reads itself. */
+  void awaitCompleteCopy() {
+    await(
+        "a complete copy",
+        () ->
+            instances.stream()
+                .allMatch(each ->
+                    each.served.store.view().revision() >= operator.compactRevision()
+                        && !each.served.store.replica().ownership().getIncomplete()));
+  }
+
+  void await(String what, Callable<Boolean> condition) {
     Awaitility.await(what)
         .atMost(AWAIT_MAX)
         .pollInSameThread()
@@ -344,6 +425,13 @@ final class SimulatedTakeover implements AutoCloseable {
       goBack();
       return;
     }
+    if (calm) {
+      awaitCompleteCopy();
+      if (random.nextInt(4) == 0) {
+        operator.holdLocksAcross(() -> ask(anyInstance(random), request(Action.SWITCH)));
+        return;
+      }
+    }
     SimulatedInstance instance = anyInstance(random);
     List<Faults.Kind> kinds = List.of(Faults.Kind.values());
     Faults.Kind kind = calm ? Faults.Kind.NONE : kinds.get(random.nextInt(kinds.size()));
@@ -366,7 +454,7 @@ final class SimulatedTakeover implements AutoCloseable {
     assertThat(!switched || FollowRows.owns(ownership)).as("a reported switch").isTrue();
   }
 
-  private static SwitchRequest.Builder request(Action action) {
+  static SwitchRequest.Builder request(Action action) {
     return SwitchRequest.newBuilder().setAction(action);
   }
 
@@ -407,7 +495,7 @@ final class SimulatedTakeover implements AutoCloseable {
     }
     Endpoint restored = endpoint("source-" + sources.size());
     var _ = Restore.restore(new RestoreSource(snapshot, false, 0), restored, Progress.IGNORED);
-    sources.add(Served.owner(restored, SmallStore.host()));
+    addSource(restored);
     var follow = request(Action.FOLLOW).addUrls(url(sources.size() - 1).toString());
     assertThat(ask(anyInstance(random), follow)).isTrue();
   }
@@ -421,17 +509,19 @@ final class SimulatedTakeover implements AutoCloseable {
     }
     Faults.delay(random, 30);
     source().disappear();
-    await("a forced switch", () -> ask(anyInstance(random), request(Action.FORCE)));
+    await(
+        "a forced switch",
+        () -> ask(anyInstance(random), request(Action.FORCE).setAssumeStopped(true)));
     forcedAt = ownership.getTakenRevision();
     seen.add("force");
   }
 
   /** Starts the crashed instances again. */
-  private void recover() throws Exception {
+  void recover() throws Exception {
     for (int i = 0; i < instances.size(); i++) {
       if (instances.get(i).faults.crashed) {
         instances.get(i).close();
-        SimulatedInstance started = new SimulatedInstance(this, null);
+        SimulatedInstance started = new SimulatedInstance(this, first);
         synchronized (watched) {
           instances.set(i, started);
         }
@@ -484,6 +574,7 @@ final class SimulatedTakeover implements AutoCloseable {
   @Override
   public void close() {
     ended = true;
+    first.close();
     instances.forEach(SimulatedInstance::close);
     sources.forEach(Served::close);
     database.close();

@@ -36,7 +36,7 @@ class SourcePollerTest {
           url ->
               LiveEtcd.over(
                   new LiveSource(url, null, null, null, null, ByteString.EMPTY), etcd.connect());
-      try (var first = new FirstCopy(urls, connector, -1, new CompletableFuture<>())) {
+      try (var first = new FirstCopy(urls, connector, Served.CONFIG, new CompletableFuture<>())) {
         assertThat(first.attempt(endpoint)).isTrue();
       }
       try (Store store = Served.load(endpoint.open(true), host);

@@ -75,6 +75,22 @@ class SourceWatchTest {
   }
 
   @Test
+  void responseThatExceedsTheMemoryIsSplitAndItsRevisionsStayWhole() throws Exception {
+    write(3_000_000);
+    write(3_000_000);
+    List<Long> taken = new ArrayList<>();
+
+    try (SourceWatch watch = SourceWatch.open(member, 2, folder)) {
+      while (taken.size() < 4) {
+        watch.take(Duration.ofSeconds(1)).forEach(event -> taken.add(SourceWatch.revision(event)));
+        assertThat(taken.size()).isEven();
+      }
+    }
+
+    assertThat(taken).containsExactly(2L, 2L, 3L, 3L);
+  }
+
+  @Test
   void aWatchBehindACompactionNamesItsRevision() {
     IntStream.range(0, 4).forEach(_ -> write(1));
     compact(4);

@@ -26,7 +26,8 @@ import java.util.stream.Collectors;
  *   <li>A revision has one content, whichever server reports it. So no two stores were writable.
  *   <li>The last owner has each acknowledged write, once, and each acknowledged lease.
  *   <li>A linearizable read sees each write that any server acknowledged before.
- *   <li>A watch gets each revision once, in order, and ends only with its server.
+ *   <li>A watch gets each revision once, in order, and ends only with its server, or when the
+ *       source is compacted past it.
  * </ol>
  */
 final class TakeoverPromises {
@@ -45,6 +46,9 @@ final class TakeoverPromises {
 
   /** The same without the source, whose writes a forced switch may lose. */
   final LongAccumulator newestOfFollower = new LongAccumulator(Math::max, 0);
+
+  /** Whether the source has lost a member, so that requests may fail in a calm history too. */
+  volatile boolean mayFail;
 
   void broken(String promise) {
     broken.add(promise);

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Seeded histories of writes, leases, compactions, cut connections, switches, ways back, and a
- * fault or a crash at any step of a switch. {@link TakeoverPromises} lists what must hold.
+ * Seeded histories of writes, leases, compactions, cut connections, switches, rollbacks, the acts
+ * of a {@link SimulatedOperator}, and a fault or a crash at any step of a switch. {@link
+ * TakeoverPromises} lists what must hold.
  *
  * <p>{@code -Drowan.takeover.histories} sets their number.
  */
@@ -54,7 +55,9 @@ class TakeoverSimulationTest {
       assertThat(seen)
           .containsAll(Stream.of(Faults.Kind.values()).map(Faults.Kind::toString).toList())
           .contains("SWITCHING to OWN", "SWITCHING to FOLLOWING", "FROZEN to FOLLOWING")
-          .contains("compaction", "direct compaction", "force");
+          .contains("compaction", "direct compaction", "force")
+          .contains("new copy", "replaced member", "many renewals", "mistaken force")
+          .contains("disarmed fence", "lock holders");
     }
   }
 

@@ -13,8 +13,6 @@ import dev.rowan.store.ImportHash;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.KvHash;
 import java.nio.file.Files;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,47 +218,6 @@ public final class RestoreTarget implements AutoCloseable {
     filling.close();
     if (log != null) {
       log.close();
-    }
-  }
-
-  /** Hands rows to a filling in batches of limited size. Not thread safe. */
-  private static final class Batching {
-    private static final int ROWS_MAX = 1_000;
-
-    /** A batch ends once it has this many bytes. */
-    private static final long BYTES_MAX = 4L << 20;
-
-    private final Filling filling;
-    private List<LogRow> rows = new ArrayList<>();
-    private List<MetaRow> meta = new ArrayList<>();
-    private long bytes;
-
-    Batching(Filling filling) {
-      this.filling = filling;
-    }
-
-    void add(LogRow row) throws LogException {
-      rows.add(row);
-      flushIfFull(row.key().size() + row.value().size());
-    }
-
-    void add(MetaRow row) throws LogException {
-      meta.add(row);
-      flushIfFull(row.id().size() + (row.blob() == null ? 0 : row.blob().size()));
-    }
-
-    private void flushIfFull(long size) throws LogException {
-      bytes += size;
-      if (bytes >= BYTES_MAX || rows.size() + meta.size() >= ROWS_MAX) {
-        flush();
-      }
-    }
-
-    void flush() throws LogException {
-      filling.add(rows, meta);
-      rows = new ArrayList<>();
-      meta = new ArrayList<>();
-      bytes = 0;
     }
   }
 }

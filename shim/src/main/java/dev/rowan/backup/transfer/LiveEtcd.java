@@ -33,8 +33,10 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
+import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -143,6 +145,10 @@ public final class LiveEtcd implements AutoCloseable {
         connection, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
+  public URI endpoint() {
+    return source.endpoint();
+  }
+
   /** The channel with the newest token. Any thread may call this method. */
   public Channel channel() {
     return channel;
@@ -232,21 +238,18 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   private static CommandException failed(LiveSource source, String doing, Exception e) {
-    Status status = Status.fromThrowable(e);
-    String why =
-        status.getDescription() == null ? status.getCode().name() : status.getDescription();
-    Throwable cause = status.getCause();
-    String detail = cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage();
+    String why = describe(e);
     String advice = why.equals(EtcdError.USER_EMPTY.text()) ? ". Name a user with --user" : "";
-    return new CommandException(
-        doing
-            + " at "
-            + source
-            + ": "
-            + why.replaceFirst("\\s*Channel Pipeline: .*", "")
-            + detail
-            + advice,
-        e);
+    return new CommandException(doing + " at " + source + ": " + why + advice, e);
+  }
+
+  /** Describes the failure of a call in a few words. */
+  public static String describe(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    Throwable cause = status.getCause();
+    return text.replaceFirst("(?s)\\s*Channel Pipeline: .*", "")
+        + (cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage());
   }
 
   @Override

@@ -87,7 +87,8 @@ public final class LiveImport {
     }
   }
 
-  private static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)
+  /** Downloads a snapshot. Returns false if the user may not take one. */
+  public static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)
       throws IOException, CommandException {
     BlockingClientCall<?, SnapshotResponse> parts = etcd.snapshot();
     try {
@@ -150,7 +151,7 @@ public final class LiveImport {
           "%s has another HashKV at revision %d (%08x) than its source (%08x): delete what is there"
               .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
     }
-    return "HashKV at revision %d is the source's: %08x".formatted(ours.revision(), ours.hash());
+    return Imported.EQUAL_HASH + "%d is the source's: %08x".formatted(ours.revision(), ours.hash());
   }
 
   private static String notCompared(String why) {

@@ -15,6 +15,7 @@ import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
 import dev.rowan.store.model.HistoryRejection;
 import io.grpc.Status;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Fetches all results of an inspection, page by page. */
@@ -36,6 +37,27 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
           historyCovers(since, notes) ? this : with(new Inspection.Question.Deleted(EVER, until));
       case Inspection.Question.State _ -> this;
     };
+  }
+
+  /** A note for each gap in which changes of the question's time are missing. */
+  List<String> gapNotes() throws CommandException {
+    HistoryChangesRequest.Builder one = request(ValueForm.NONE).setLimit(1).setShowSecrets(false);
+    switch (asked.question()) {
+      case Inspection.Question.History(Moment since, Moment until) ->
+          one.setSince(since).setUntil(until);
+      case Inspection.Question.Deleted(Moment since, Moment until) ->
+          one.setSince(since).setUntil(until);
+      case Inspection.Question.State _ -> {
+        return List.of();
+      }
+    }
+    return source.changes(one.build()).getGapsList().stream()
+        .map(gap ->
+            ("the history has a gap between the revisions %d and %d, which the source had compacted"
+                    + " before they were copied. It has only the last change of each key there, and"
+                    + " lists all deletions at the gap's beginning")
+                .formatted(gap.getAfterRevision(), gap.getUntilRevision()))
+        .toList();
   }
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {

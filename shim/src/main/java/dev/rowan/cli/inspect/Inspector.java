@@ -5,6 +5,8 @@ import dev.rowan.base.kubernetes.Termination;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +38,14 @@ public final class Inspector {
       KeySearch search = new KeySearch(source, asked.names());
       NextCommands next = new NextCommands(asked);
       Inspection[] known = {asked};
+      Set<String> noted = new HashSet<>();
       boolean found =
           search.find(
               asked.question() instanceof Inspection.Question.Deleted,
               keys -> {
                 HistoryPages pages =
                     new HistoryPages(source, known[0], keys).clampedToHistory(notes);
+                pages.gapNotes().stream().filter(noted::add).forEach(notes);
                 known[0] = pages.asked();
                 return asked.output().isForKubectl()
                     ? printManifests(pages, next, out, notes)

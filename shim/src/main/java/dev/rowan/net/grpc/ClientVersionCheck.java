@@ -13,8 +13,7 @@ import io.grpc.ServerInterceptor;
  * Rejects a call whose {@code client-api-version} is not UTF-8 (C-7), as etcd does. It reads the
  * raw bytes, because gRPC's own ASCII header replaces invalid ones.
  *
- * <p>Another header that etcd checks, {@code hasleader}, matters only in a quorum. An instance over
- * a database always has a leader.
+ * <p>Another header that etcd checks, {@code hasleader}, is for the {@link CallGate}.
  */
 final class ClientVersionCheck implements ServerInterceptor {
   private static final Metadata.Key<byte[]> VERSION =

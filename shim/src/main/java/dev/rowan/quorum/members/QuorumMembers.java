@@ -3,6 +3,7 @@ package dev.rowan.quorum.members;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.raft.RaftMember;
@@ -34,7 +35,7 @@ public final class QuorumMembers {
   private final MemberAnnouncer announcer;
   private final Leadership leadership;
   private final LearnerRejection learnerRejection;
-  private final LeaderRequirement leaderRequirement;
+  private final CallGate leaderRequirement;
   private volatile Learning learning;
 
   /** Whether this member is a learner, according to the list that was read last. */
@@ -104,7 +105,7 @@ public final class QuorumMembers {
             options.requestTimeout());
     learning = new Learning(membership.view(), membership.view().learner(self));
     learnerRejection = new LearnerRejection(this::learner);
-    leaderRequirement = new LeaderRequirement(() -> leaders.known().somebody());
+    leaderRequirement = CallGate.requiringLeader(() -> leaders.known().somebody());
   }
 
   /** Every call needs this, so the list is searched only after it has changed. */

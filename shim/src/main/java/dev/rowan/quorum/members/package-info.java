@@ -13,7 +13,7 @@
  * </ol>
  *
  * <p>{@code MemberAnnouncer} publishes each member's name and client URLs the same way. {@code
- * LeaderRequirement} and {@code LearnerRejection} reject calls as etcd's interceptors do.
+ * CallGate} and {@code LearnerRejection} reject calls as etcd's interceptors do.
  */
 @NullMarked
 package dev.rowan.quorum.members;

@@ -235,9 +235,21 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * @throws EtcdException if the sequencer could not run it
    */
   public <R> R runUpkeep(Task<R> step, Duration atMost) throws LogException, InterruptedException {
-    if (revisionLog instanceof SharedLog) {
-      return step.run();
-    }
+    return revisionLog instanceof SharedLog ? step.run() : runAndAwait(step, atMost);
+  }
+
+  /** Reads what was added to the log past the sequencer, and waits until it is published. */
+  public void catchUp(Duration atMost) throws InterruptedException {
+    Head _ =
+        runAndAwait(
+            () -> {
+              reader.sync(false);
+              return head();
+            },
+            atMost);
+  }
+
+  private <R> R runAndAwait(Task<R> step, Duration atMost) throws InterruptedException {
     try {
       return runBetweenBatches(step, atMost).get();
     } catch (ExecutionException e) {

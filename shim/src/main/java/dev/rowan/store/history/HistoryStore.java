@@ -8,8 +8,10 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
+import dev.rowan.proto.rowanpb.CopyGap;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -24,6 +26,7 @@ import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryRejection;
 import dev.rowan.store.model.StoreView;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +65,7 @@ public final class HistoryStore {
   private static final Moment NOW = Moment.getDefaultInstance();
 
   private volatile KeyIndex index;
+  private volatile Supplier<List<CopyGap>> gaps = List::of;
 
   /** The log from which to read the index again; null if a server keeps the index current. */
   private final @Nullable RevisionLog reloadFrom;
@@ -109,8 +114,25 @@ public final class HistoryStore {
 
   /** Opens the history of a store, and reads its keys. Servers may use it meanwhile. */
   public static HistoryStore of(RevisionLog log) throws LogException {
-    return new HistoryStore(
-        log, index(log), new ValueCache(log, CACHE_BYTES), null, MemoryBudget.ofHeap(), log);
+    var store =
+        new HistoryStore(
+            log, index(log), new ValueCache(log, CACHE_BYTES), null, MemoryBudget.ofHeap(), log);
+    MetaRow row = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.GAPS);
+    List<CopyGap> gaps = FollowRows.gaps(row == null ? null : row.blob());
+    store.markGaps(() -> gaps);
+    return store;
+  }
+
+  /** Sets the source of the revisions that a follower has missed. */
+  public void markGaps(Supplier<List<CopyGap>> known) {
+    gaps = known;
+  }
+
+  /** The gaps that lack changes after one revision, up to another. */
+  private List<CopyGap> gapsBetween(long after, long through) {
+    return gaps.get().stream()
+        .filter(gap -> gap.getAfterRevision() < through && after + 1 < gap.getUntilRevision())
+        .toList();
   }
 
   /** Reads the keys of a store. */
@@ -207,6 +229,18 @@ public final class HistoryStore {
             && found.rows().getFirst().revision() == revision;
     if (!itself) {
       moments.requireRetained(revision, wanted.range(), view);
+      requireCopied(revision);
+    }
+  }
+
+  private void requireCopied(long revision) {
+    List<CopyGap> around = gapsBetween(revision - 1, revision);
+    if (!around.isEmpty()) {
+      CopyGap gap = around.getFirst();
+      throw HistoryRejection.outOfRange(
+          ("revision %d is in a gap of the history: the source was compacted before it was copied."
+                  + " The nearest complete revisions are %d and %d")
+              .formatted(revision, gap.getAfterRevision(), gap.getUntilRevision()));
     }
   }
 
@@ -275,7 +309,9 @@ public final class HistoryStore {
       long oldest = moments.oldest(view);
       long[] times = times(rows, oldest);
       HistoryChangesResponse.Builder response =
-          HistoryChangesResponse.newBuilder().setOldest(moment(oldest, times[rows.size()]));
+          HistoryChangesResponse.newBuilder()
+              .setOldest(moment(oldest, times[rows.size()]))
+              .addAllGaps(gapsBetween(Math.max(since, oldest), until));
       rows.forEach(response::addRows);
       History.Place last = found.first(rows.size()).last();
       return last == null

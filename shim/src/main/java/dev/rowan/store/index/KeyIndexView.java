@@ -1,8 +1,10 @@
 package dev.rowan.store.index;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.store.model.StoreView;
 import java.util.Arrays;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +81,17 @@ public final class KeyIndexView implements StoreView {
   public long rowAt(ByteString key, long atRevision) {
     KeyEntry entry = get(key.toByteArray());
     return entry == null ? -1 : entry.idAt(atRevision);
+  }
+
+  @Override
+  public void forEachKey(ObjLongConsumer<ByteString> visitor) {
+    forEachLive(
+        new byte[0],
+        null,
+        (entry, id) -> {
+          visitor.accept(UnsafeByteOperations.unsafeWrap(entry.key()), id);
+          return true;
+        });
   }
 
   @Override

@@ -3,7 +3,11 @@ package dev.rowan.store.model;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.rowanpb.CopyGap;
+import dev.rowan.proto.rowanpb.CopyGaps;
 import dev.rowan.proto.rowanpb.Ownership;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The meta rows of a store that follows or has followed another one: its {@link Ownership}, and
@@ -16,7 +20,23 @@ public final class FollowRows {
   /** The id of the ownership's row. */
   public static final ByteString OWNERSHIP = ByteString.copyFromUtf8("ownership");
 
+  /** The id of the row with the {@link CopyGaps}. */
+  public static final ByteString GAPS = ByteString.copyFromUtf8("gaps");
+
   private FollowRows() {}
+
+  /**
+   * Decodes the gaps, the oldest first.
+   *
+   * @param blob null if the store has no such row
+   */
+  public static List<CopyGap> gaps(@Nullable ByteString blob) {
+    try {
+      return blob == null ? List.of() : CopyGaps.parseFrom(blob).getGapsList();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the row of the copy's gaps in the meta table is damaged", e);
+    }
+  }
 
   public static MetaRow row(Ownership ownership) {
     return new MetaRow(BUCKET, OWNERSHIP, ownership.toByteString());
@@ -44,5 +64,10 @@ public final class FollowRows {
   /** Whether this store decides its writes. */
   public static boolean owns(Ownership ownership) {
     return ownership.getPhase() == Ownership.Phase.OWN;
+  }
+
+  /** Whether the source serves the reads, because it was compacted past the copy. */
+  public static boolean isOvertaken(Ownership ownership) {
+    return ownership.getOvertakenAt() != 0;
   }
 }

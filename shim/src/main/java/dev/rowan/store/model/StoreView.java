@@ -1,6 +1,7 @@
 package dev.rowan.store.model;
 
 import com.google.protobuf.ByteString;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 
 /** Which rows of the log hold the store's keys, up to one revision. Immutable. */
@@ -22,4 +23,7 @@ public interface StoreView {
 
   /** The ids of the rows of all live keys. */
   LongStream liveRows();
+
+  /** Visits the live keys in their order, each with the id of its row. */
+  void forEachKey(ObjLongConsumer<ByteString> visitor);
 }

@@ -184,6 +184,11 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     tasks.add(() -> delivery.skip(view));
   }
 
+  /** Cancels watchers as a compaction does, at a revision that the store has yet to reach. */
+  public void skipTo(long compactRevision) {
+    execute(open -> open.skipTo(compactRevision));
+  }
+
   /** Runs a task on the hub's thread, after the commits that are in the queue. */
   void execute(Consumer<WatchStreams> task) {
     tasks.add(() -> task.accept(streams));

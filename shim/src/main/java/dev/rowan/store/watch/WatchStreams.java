@@ -12,6 +12,9 @@ final class WatchStreams {
   private final ProgressNotifier progress;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
+  /** A compact revision that the store is about to skip to; 0 if there is none. */
+  private long skippedTo;
+
   WatchStreams(
       WatchedStore store,
       SyncedWatchers synced,
@@ -59,7 +62,7 @@ final class WatchStreams {
 
   /** The newest revision that a client can have read. Its events may still be in the queue. */
   long currentRevision() {
-    return store.index().view().revision();
+    return Math.max(store.index().view().revision(), skippedTo);
   }
 
   /**
@@ -70,6 +73,24 @@ final class WatchStreams {
     if (streams.contains(watcher.stream())) {
       watcher.stream().watchers().put(watcher.id(), watcher);
       unsynced.add(watcher);
+      cancelIfSkipped(watcher);
+    }
+  }
+
+  /** Cancels the watchers that need revisions before a compact revision, now and later. */
+  void skipTo(long compactRevision) {
+    skippedTo = compactRevision;
+    for (WatchStream stream : streams) {
+      List.copyOf(stream.watchers().values()).forEach(this::cancelIfSkipped);
+    }
+  }
+
+  private void cancelIfSkipped(Watcher watcher) {
+    if (synced.view().revision() < skippedTo
+        && watcher.nextRevision() < skippedTo
+        && !watcher.closed()) {
+      close(watcher);
+      watcher.stream().cancel(watcher, store.identity().header(0), skippedTo, "");
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -45,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class CallRejectionTest {
   private volatile boolean learner;
   private volatile boolean leaderKnown = true;
-  private final LeaderRequirement requirement = new LeaderRequirement(() -> leaderKnown);
+  private final CallGate requirement = CallGate.requiringLeader(() -> leaderKnown);
   private final AtomicInteger carriedOut = new AtomicInteger();
   private final AtomicInteger cancelled = new AtomicInteger();
   private final AtomicReference<ServerCallStreamObserver<WatchResponse>> watch =

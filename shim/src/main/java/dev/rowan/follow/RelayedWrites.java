@@ -1,9 +1,12 @@
 package dev.rowan.follow;
 
+import java.time.Duration;
 import java.util.BitSet;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** The last revisions whose puts this instance has relayed. Safe for any thread. */
-final class RelayedRevisions {
+/** The last revisions and renewals that this instance has relayed. Safe for any thread. */
+final class RelayedWrites {
   /** Revisions that are remembered at least: ten minutes of 14,000 writes a second, in 1 MiB. */
   private static final int KEPT = 1 << 23;
 
@@ -11,6 +14,22 @@ final class RelayedRevisions {
 
   /** The revision of the first bit. */
   private long first;
+
+  /** When each lease was last renewed. */
+  private final Map<Long, Long> renewalNanos = new ConcurrentHashMap<>();
+
+  void addRenewal(long leaseId) {
+    renewalNanos.put(leaseId, System.nanoTime());
+  }
+
+  boolean hasRenewed(long leaseId, Duration within) {
+    Long nanos = renewalNanos.get(leaseId);
+    return nanos != null && System.nanoTime() - nanos <= within.toNanos();
+  }
+
+  void forgetRenewals(Duration olderThan) {
+    renewalNanos.values().removeIf(nanos -> System.nanoTime() - nanos > olderThan.toNanos());
+  }
 
   synchronized void add(long revision) {
     if (revision - first >= 2L * KEPT) {

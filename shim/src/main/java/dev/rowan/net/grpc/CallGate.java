@@ -1,4 +1,4 @@
-package dev.rowan.quorum.members;
+package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.EtcdError;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -13,37 +13,55 @@ import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
-/**
- * Rejects calls with {@code hasleader: true} in their metadata while there is no leader (C-7). Open
- * streams end later, because their clients must start again. They end after three checks without a
- * leader, one check each election timeout. Any thread.
- */
-final class LeaderRequirement implements ServerInterceptor {
+/** Rejects calls while a condition is false, and ends their open streams. Any thread. */
+public final class CallGate implements ServerInterceptor {
   /** Checks in a row without a leader, after which streams end. etcd's. */
   private static final int LEADERLESS_MAX = 3;
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final BooleanSupplier leaderKnown;
+  private final Predicate<Metadata> applies;
+  private final BooleanSupplier open;
+  private final EtcdError rejection;
+  private final int failedChecksMax;
   private final Set<Stream<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
-  /** Used by the timer thread. */
-  private int leaderless;
+  /** Used by the thread that checks. */
+  private int failedChecks;
 
-  LeaderRequirement(BooleanSupplier leaderKnown) {
-    this.leaderKnown = leaderKnown;
+  private CallGate(
+      Predicate<Metadata> applies, BooleanSupplier open, EtcdError rejection, int failedChecksMax) {
+    this.applies = applies;
+    this.open = open;
+    this.rejection = rejection;
+    this.failedChecksMax = failedChecksMax;
+  }
+
+  /**
+   * Rejects calls with {@code hasleader: true} in their metadata while there is no leader (C-7).
+   * Open streams end later, because their clients must start again: after three checks without a
+   * leader, one check each election timeout.
+   */
+  public static CallGate requiringLeader(BooleanSupplier leaderKnown) {
+    return new CallGate(CallGate::requiresLeader, leaderKnown, EtcdError.NO_LEADER, LEADERLESS_MAX);
+  }
+
+  /** Rejects all calls while it isn't open, and ends their streams at the next check. */
+  public static CallGate forAllCalls(BooleanSupplier open, EtcdError rejection) {
+    return new CallGate(_ -> true, open, rejection, 1);
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (!required(headers)) {
+    if (!applies.test(headers)) {
       return next.startCall(call, headers);
     }
-    if (!leaderKnown.getAsBoolean()) {
-      call.close(EtcdError.NO_LEADER.status(), new Metadata());
+    if (!open.getAsBoolean()) {
+      call.close(rejection.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
@@ -54,16 +72,16 @@ final class LeaderRequirement implements ServerInterceptor {
     return new Events<>(stream, next.startCall(stream, headers));
   }
 
-  private static boolean required(Metadata headers) {
+  private static boolean requiresLeader(Metadata headers) {
     Iterable<String> values = headers.getAll(HAS_LEADER);
     Iterator<String> each = values == null ? null : values.iterator();
     return each != null && each.hasNext() && each.next().equals("true");
   }
 
-  /** Checks for a leader. Called once an election timeout. */
-  void check() {
-    leaderless = leaderKnown.getAsBoolean() ? 0 : leaderless + 1;
-    if (leaderless >= LEADERLESS_MAX) {
+  /** Checks the condition. One thread calls it at intervals. */
+  public void check() {
+    failedChecks = open.getAsBoolean() ? 0 : failedChecks + 1;
+    if (failedChecks >= failedChecksMax) {
       streams.forEach(Stream::end);
     }
   }
@@ -82,7 +100,7 @@ final class LeaderRequirement implements ServerInterceptor {
       if (!closed) {
         closed = true;
         ended = true;
-        super.close(EtcdError.NO_LEADER.status(), new Metadata());
+        super.close(rejection.status(), new Metadata());
       }
     }
 

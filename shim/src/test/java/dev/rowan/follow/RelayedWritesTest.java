@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class RelayedRevisionsTest {
-  private final RelayedRevisions relayed = new RelayedRevisions();
+class RelayedWritesTest {
+  private final RelayedWrites relayed = new RelayedWrites();
 
   @Test
   void aSpanHasOneBitForEachOfItsRevisions() {

@@ -1,0 +1,202 @@
+package dev.rowan.backup.snapshot;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.model.StoreView;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The difference between a copy and a later snapshot of its source, which was compacted past the
+ * copy. Not thread safe.
+ *
+ * <p>The snapshot's rows keep their revisions. The compaction has removed every trace of some keys,
+ * so their deletions get the first free ids of the gap.
+ *
+ * <pre>
+ * copy at 5                  a put at 2, b put at 3, c put at 4
+ * snapshot, compacted at 20  a put at 2, c put at 12, b put at 21
+ * difference                 b deleted at 6, c put at 12, b put at 21
+ * </pre>
+ */
+public final class SnapshotDelta {
+  private final FileChannel content;
+  private final long bytes;
+  private final long afterRevision;
+  private final long compactRevision;
+  private final long revision;
+  private final List<ByteString> deleted;
+
+  /** The snapshot is not of the store that the copy was made from, or that was restored since. */
+  public static final class Diverged extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private Diverged(String message) {
+      super(message);
+    }
+  }
+
+  private SnapshotDelta(
+      FileChannel content,
+      long bytes,
+      long afterRevision,
+      long compactRevision,
+      long revision,
+      List<ByteString> deleted) {
+    this.content = content;
+    this.bytes = bytes;
+    this.afterRevision = afterRevision;
+    this.compactRevision = compactRevision;
+    this.revision = revision;
+    this.deleted = deleted;
+  }
+
+  /**
+   * Compares a snapshot with a copy. Blocks.
+   *
+   * @param content ends with its SHA-256, and must stay open until the difference is written
+   * @param name the file's, for messages
+   * @throws CommandException if the snapshot is damaged, or isn't compacted past the copy
+   */
+  public static SnapshotDelta between(StoreView copy, FileChannel content, String name)
+      throws IOException, CommandException, LogException, Diverged {
+    long bytes = Checksum.check(content, name, false);
+    BoltReader file = BoltReader.of(content, bytes);
+    long compactRevision = SnapshotHeader.read(file).compactRevision();
+    if (compactRevision <= copy.revision()) {
+      throw new CommandException(name + " is older than the compaction");
+    }
+    var keys = new KeptKeys(copy, compactRevision);
+    var rows = new RestoredHistory(compactRevision, keys::add);
+    file.forEach(EtcdBuckets.KEY, rows);
+    return new SnapshotDelta(
+        content, bytes, copy.revision(), compactRevision, rows.revision(), keys.deleted());
+  }
+
+  /** Finds the keys of the copy that the snapshot accounts for at its compact revision. */
+  private static final class KeptKeys {
+    private final StoreView copy;
+    private final long compactRevision;
+    private final long[] liveIds;
+    private final BitSet kept = new BitSet();
+
+    /** Keys whose newest row so far is older than the copy, and is not the copy's. */
+    private final Set<ByteString> differing = new HashSet<>();
+
+    KeptKeys(StoreView copy, long compactRevision) {
+      this.copy = copy;
+      this.compactRevision = compactRevision;
+      liveIds = copy.liveRows().sorted().toArray();
+    }
+
+    void add(LogRow row) {
+      if (row.revision() > compactRevision) {
+        return;
+      }
+      long live = copy.rowAt(row.key(), copy.revision());
+      boolean later = row.revision() > copy.revision();
+      boolean same = row.deleted() ? live <= 0 : live > 0 && RowId.revision(live) == row.revision();
+      if (!later && !same) {
+        // An unfinished compaction leaves such rows too, but a later row then follows.
+        differing.add(ByteString.copyFrom(row.key().toByteArray()));
+        return;
+      }
+      differing.remove(row.key());
+      if (live > 0) {
+        kept.set(Arrays.binarySearch(liveIds, live));
+      }
+    }
+
+    List<ByteString> deleted() throws Diverged {
+      if (!differing.isEmpty()) {
+        throw new Diverged(
+            "%d keys of the source had other changes up to revision %d than the copy has"
+                .formatted(differing.size(), copy.revision()));
+      }
+      List<ByteString> deleted = new ArrayList<>();
+      copy.forEachKey((key, id) -> {
+        if (!kept.get(Arrays.binarySearch(liveIds, id))) {
+          deleted.add(key);
+        }
+      });
+      return deleted;
+    }
+  }
+
+  /** The revision of the copy. */
+  public long afterRevision() {
+    return afterRevision;
+  }
+
+  /** The first revision after the gap. */
+  public long compactRevision() {
+    return compactRevision;
+  }
+
+  /** The snapshot's newest revision. */
+  public long revision() {
+    return revision;
+  }
+
+  /**
+   * Writes the rows and the snapshot's leases, and finishes the filling. Blocks.
+   *
+   * @param more meta rows to store with them
+   */
+  public void write(Filling filling, List<MetaRow> more) throws LogException {
+    var target = new Writer(new Batching(filling));
+    try {
+      BoltReader file = BoltReader.of(content, bytes);
+      file.forEach(EtcdBuckets.KEY, new RestoredHistory(compactRevision, target::add));
+      target.addDeletionsBefore(RowId.first(compactRevision + 1));
+      // Meta rows come last, because other instances wait for their locks.
+      SnapshotBucket leases = SnapshotBucket.LEASE;
+      file.<LogException>forEach(
+          leases.bucket, (key, value) -> target.batching.add(leases.row(key, value)));
+    } catch (IOException e) {
+      throw new LogException.Unavailable("reading the snapshot: " + e, e);
+    }
+    for (MetaRow row : more) {
+      target.batching.add(row);
+    }
+    target.batching.flush();
+    var _ = filling.finish(revision, compactRevision, compactRevision);
+  }
+
+  /** Merges the deletions into the snapshot's later rows. */
+  private final class Writer {
+    private final Batching batching;
+    private final Iterator<ByteString> deletions = deleted.iterator();
+    private long nextId = RowId.first(afterRevision + 1);
+
+    Writer(Batching batching) {
+      this.batching = batching;
+    }
+
+    void add(LogRow row) throws LogException {
+      if (row.revision() > afterRevision) {
+        addDeletionsBefore(row.id());
+        batching.add(row);
+        nextId = row.id() + 1;
+      }
+    }
+
+    void addDeletionsBefore(long id) throws LogException {
+      while (nextId < id && deletions.hasNext()) {
+        batching.add(new LogRow(nextId++, deletions.next(), ByteString.EMPTY, 0, 0, 0));
+      }
+    }
+  }
+}

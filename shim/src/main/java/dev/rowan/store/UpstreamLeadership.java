@@ -1,0 +1,32 @@
+package dev.rowan.store;
+
+import dev.rowan.store.model.Leadership;
+import dev.rowan.store.request.Upstream;
+import java.util.concurrent.CompletableFuture;
+
+/** The leadership of a store that has no leader while it cannot reach its source. Any thread. */
+record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
+  @Override
+  public Place place() {
+    Place place = own.place();
+    return upstream.hasLeader()
+        ? place
+        : new Place(place.term(), 0, place.learner(), place.index(), place.appliedIndex());
+  }
+
+  /** The backup and the other duties of the leading instance don't need the source. */
+  @Override
+  public boolean leads() {
+    return own.leads();
+  }
+
+  @Override
+  public Seen seen() {
+    return own.seen();
+  }
+
+  @Override
+  public CompletableFuture<Void> moveTo(long memberId) {
+    return own.moveTo(memberId);
+  }
+}

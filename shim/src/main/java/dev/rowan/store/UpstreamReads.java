@@ -1,0 +1,95 @@
+package dev.rowan.store;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Credentials;
+import dev.rowan.store.request.Upstream;
+import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The reads of a store that may follow another one. The copy serves them, unless the source was
+ * compacted past it. They then go to the source as transactions. Any thread; never waits.
+ */
+record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
+  void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
+    read(here -> local.range(request, caller, here), () -> relay(request, caller, reply), reply);
+  }
+
+  void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
+    read(here -> local.txn(request, caller, here), () -> relay(request, caller, reply), reply);
+  }
+
+  /** The source may be too old for streams, so its answer is one chunk. */
+  void rangeInOneChunk(
+      RangeRequest request, Credentials caller, StreamObserver<RangeStreamResponse> reply) {
+    range(
+        request,
+        caller,
+        Replies.of(
+            range ->
+                Replies.answer(
+                    reply, RangeStreamResponse.newBuilder().setRangeResponse(range).build()),
+            reply::onError));
+  }
+
+  boolean isOvertaken() {
+    return FollowRows.isOvertaken(ownership.get());
+  }
+
+  private <R> void read(
+      Consumer<StreamObserver<R>> locally, Runnable remotely, StreamObserver<R> reply) {
+    if (isOvertaken()) {
+      remotely.run();
+      return;
+    }
+    locally.accept(
+        Replies.of(
+            response -> Replies.answer(reply, response),
+            failure -> {
+              if (isForSource(failure)) {
+                remotely.run();
+              } else {
+                reply.onError(failure);
+              }
+            }));
+  }
+
+  /** Whether the copy was overtaken while a read waited for it. */
+  static boolean isForSource(Throwable failure) {
+    return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;
+  }
+
+  private void relay(
+      RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
+    var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(request));
+    relay(
+        txn.build(),
+        caller,
+        Replies.<TxnResponse>of(
+            response -> {
+              RangeResponse.Builder range = response.getResponses(0).getResponseRange().toBuilder();
+              Replies.answer(reply, range.setHeader(response.getHeader()).build());
+            },
+            reply::onError));
+  }
+
+  private void relay(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
+    try {
+      upstream.submit(new Command.Txn(request), local.authenticator().caller(caller), reply);
+    } catch (EtcdException rejection) {
+      reply.onError(rejection);
+    }
+  }
+}

@@ -1,0 +1,293 @@
+package dev.rowan.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmRequest;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.proto.rowanpb.SwitchRequest.Action;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.FollowRows;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** What operators, their maintenance jobs and forgotten clients do to the source of one history. */
+final class SimulatedOperator {
+  private static final int BULK_KEYS = 300;
+  private static final int LEASES = 200;
+  private static final long LOCK_TTL_SECONDS = 4;
+
+  private final SimulatedTakeover history;
+  private final SplittableRandom random;
+  private final Set<String> seen;
+
+  /** The events of the sources, by revision. */
+  private final NavigableMap<Long, List<Event>> recorded = new ConcurrentSkipListMap<>();
+
+  private volatile long compactRevision;
+  private int nextMember = 3;
+
+  SimulatedOperator(SimulatedTakeover history, SplittableRandom random, Set<String> seen) {
+    this.history = history;
+    this.random = random;
+    this.seen = seen;
+  }
+
+  /** Records all later events of a source. */
+  void record(Served source) {
+    var create =
+        WatchCreateRequest.newBuilder()
+            .setKey(Member.ALL)
+            .setRangeEnd(Member.ALL)
+            .setStartRevision(source.store.view().revision() + 1);
+    WatchGrpc.newStub(source.client)
+        .watch(
+            Replies.of(
+                response ->
+                    recorded.putAll(
+                        response.getEventsList().stream()
+                            .collect(
+                                Collectors.groupingBy(
+                                    SourceWatch::revision, TreeMap::new, Collectors.toList()))),
+                _ -> {}))
+        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+  }
+
+  /** The revision of the last compaction that didn't wait for the follower; 0 if there was none. */
+  long compactRevision() {
+    return compactRevision;
+  }
+
+  /**
+   * The events between two revisions, both excluded; null unless such a compaction removed them.
+   */
+  @Nullable List<Event> compactedEvents(long after, long compacted) {
+    return compacted <= after || compacted > compactRevision
+        ? null
+        : recorded.subMap(after, false, compacted, false).values().stream()
+            .flatMap(List::stream)
+            .toList();
+  }
+
+  void act() throws Exception {
+    if (!FollowRows.follows(history.ownership())) {
+      disarmAlarms();
+      return;
+    }
+    switch (random.nextInt(5)) {
+      case 0, 1 -> deleteAndCompact();
+      case 2 -> replaceMember();
+      case 3 -> renewManyLeases();
+      default -> forceByMistake();
+    }
+  }
+
+  /** The usual cure for a full etcd, while the follower's watches are interrupted. */
+  private void deleteAndCompact() throws Exception {
+    var kv = KVGrpc.newBlockingStub(history.source().client);
+    try {
+      for (int first = 0; first < BULK_KEYS; first += 30) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        IntStream.range(first, first + 30)
+            .forEach(i -> txn.addSuccess(SmallStore.op(SmallStore.request("/" + i, ""))));
+        var _ = kv.txn(txn.build());
+      }
+      history.awaitCompleteCopy();
+      for (SimulatedInstance instance : history.instances()) {
+        instance.faults.watchesCut = true;
+        instance.link.breakWatches();
+      }
+      var bulk = DeleteRangeRequest.newBuilder().setKey(bytes("/")).setRangeEnd(bytes("0"));
+      var _ = kv.deleteRange(bulk.build());
+      long head = history.source().store.view().revision();
+      for (int later = random.nextInt(3); later > 0; later--) {
+        head = kv.put(SmallStore.request("later", "").build()).getHeader().getRevision();
+      }
+      compact(kv, head);
+    } catch (StatusRuntimeException e) {
+      assertThat(Member.is(e, EtcdError.CORRUPT)).as("%s is a late fence", e).isTrue();
+    } finally {
+      history.instances().forEach(instance -> instance.faults.watchesCut = false);
+    }
+    if (!history.calm && random.nextBoolean()) {
+      Faults.delay(random, 100);
+      history.anyInstance(random).crash();
+    }
+  }
+
+  private void compact(KVGrpc.KVBlockingStub kv, long revision) {
+    history.await("the record of the events", () -> recorded.containsKey(revision));
+    long before = compactRevision;
+    compactRevision = revision;
+    try {
+      var _ = kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    } catch (StatusRuntimeException e) {
+      compactRevision = before;
+      throw e;
+    }
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /** Replaces the oldest member, once the follower knows the others. */
+  private void replaceMember() {
+    Served source = history.source();
+    List<URI> before = source.members;
+    history.await(
+        "a known member that stays",
+        () -> history.instances().stream().allMatch(each -> knows(each, before.get(1))));
+    URI removed = before.getFirst();
+    URI added = SimulatedTakeover.url(removed.getPort() - 1, nextMember++);
+    // Writes on their way would fail, as they do when a member of etcd stops.
+    history.promises.mayFail = true;
+    source.members = List.of(before.get(1), before.get(2), added);
+    history.instances().forEach(instance -> instance.link.breakCallsTo(removed));
+    seen.add("replaced member");
+  }
+
+  private static boolean knows(SimulatedInstance instance, URI member) {
+    return instance.served.store.replica().ownership().getMembersList().stream()
+        .anyMatch(each -> each.getClientUrlsList().contains(member.toString()));
+  }
+
+  /** No renewal is answered before half of them have reached the source, as over a long link. */
+  private void renewManyLeases() throws InterruptedException {
+    SimulatedInstance instance = history.anyInstance(random);
+    List<Long> ids = LongStream.rangeClosed(1, LEASES).boxed().toList();
+    var direct = LeaseGrpc.newBlockingStub(history.source().client);
+    try {
+      for (long id : ids) {
+        var _ = direct.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(3600).build());
+      }
+    } catch (StatusRuntimeException e) {
+      return; // they exist, or a late fence is up
+    }
+    var awaited = new CountDownLatch(LEASES / 2);
+    instance.link.renewalsAwaited = awaited;
+    Queue<Long> renewed = new ConcurrentLinkedQueue<>();
+    var stream =
+        LeaseGrpc.newStub(instance.served.client)
+            .leaseKeepAlive(
+                Replies.of(
+                    lease -> renewed.add(lease.getTTL() > 0 ? lease.getID() : 0),
+                    failure -> history.promises.broken("renewals failed: " + failure)));
+    ids.forEach(id -> stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
+    stream.onCompleted();
+    history.await("the renewals", () -> renewed.size() == LEASES);
+    assertThat(awaited.getCount()).isZero();
+    assertThat(renewed).containsExactlyElementsOf(ids);
+    seen.add("many renewals");
+  }
+
+  /** Forces a switch while the source runs. Its members answer, or are only out of reach. */
+  private void forceByMistake() {
+    SimulatedInstance instance = history.anyInstance(random);
+    boolean cut = !history.calm && random.nextBoolean();
+    instance.faults.cut = cut;
+    var force = SimulatedTakeover.request(Action.FORCE).setAssumeStopped(!cut).build();
+    var takeover = TakeoverGrpc.newBlockingStub(instance.served.client);
+    assertThatThrownBy(() -> takeover.switch_(force).forEachRemaining(_ -> {}))
+        .hasMessageContaining(cut ? "--assume-stopped" : "still answers");
+    instance.faults.cut = false;
+    seen.add("mistaken force");
+  }
+
+  /** A maintenance job disarms all alarms, at a moment when no client writes to the source. */
+  private void disarmAlarms() {
+    Served source = history.source();
+    history.directCalls.writeLock().lock();
+    try {
+      for (AlarmMember alarm : source.store.alarms()) {
+        var disarm =
+            AlarmRequest.newBuilder()
+                .setAction(AlarmAction.DEACTIVATE)
+                .setAlarm(alarm.getAlarm())
+                .setMemberID(alarm.getMemberID());
+        var _ = MaintenanceGrpc.newBlockingStub(source.client).alarm(disarm.build());
+      }
+      long fence = history.ownership().getFence();
+      history.await(
+          "the fence",
+          () -> source.store.alarms().stream().anyMatch(alarm -> alarm.getMemberID() == fence));
+    } finally {
+      history.directCalls.writeLock().unlock();
+    }
+    seen.add("disarmed fence");
+  }
+
+  /**
+   * Keeps a lease of each store's client alive across a switch, for longer than its time to live.
+   * Neither may expire at the new owner, or another client would get its lock.
+   */
+  void holdLocksAcross(Callable<Boolean> switchOver) throws Exception {
+    Served source = history.source();
+    var grant = LeaseGrantRequest.newBuilder().setTTL(LOCK_TTL_SECONDS).build();
+    Map<Served, Long> holders = new HashMap<>();
+    for (Served server : List.of(source, history.anyInstance(random).served)) {
+      holders.put(server, LeaseGrpc.newBlockingStub(server.client).leaseGrant(grant).getID());
+    }
+    try (var renewer = Executors.newSingleThreadScheduledExecutor()) {
+      var _ =
+          renewer.scheduleWithFixedDelay(
+              () -> holders.forEach(SimulatedOperator::renew), 0, 100, TimeUnit.MILLISECONDS);
+      assertThat(switchOver.call()).isTrue();
+      var owner = LeaseGrpc.newBlockingStub(history.anyInstance(random).served.client);
+      long unheld =
+          owner.leaseGrant(grant.toBuilder().setTTL(LOCK_TTL_SECONDS + 1).build()).getID();
+      history.await("the expiry of a lease without a holder", () -> !exists(owner, unheld));
+      assertThat(holders.values())
+          .as("the leases of the holders")
+          .allMatch(id -> exists(owner, id));
+    }
+    seen.add("lock holders");
+  }
+
+  private static void renew(Served server, long leaseId) {
+    var stream = LeaseGrpc.newStub(server.client).leaseKeepAlive(Replies.of(_ -> {}, _ -> {}));
+    stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(leaseId).build());
+    stream.onCompleted();
+  }
+
+  private static boolean exists(LeaseGrpc.LeaseBlockingStub server, long leaseId) {
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
+    return server.leaseTimeToLive(request).getGrantedTTL() > 0;
+  }
+}
