@@ -3,6 +3,7 @@ package dev.rowan.dialects.mysql;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.Timeline;
 import dev.rowan.dialects.server.Candidate;
+import dev.rowan.dialects.server.ClusterMembers;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +52,11 @@ final class MysqlHosts implements Hosts.Dialect {
     return connection.getCatalog() == null || connection.getCatalog().isEmpty()
         ? new Candidate(primary, null, null, false)
         : Candidate.read(connection, Sql.mysql(), new MysqlErrors(), primary, false);
+  }
+
+  @Override
+  public Set<Hosts.Address> behind(Map<Hosts.Address, Connection> members) throws SQLException {
+    return new ClusterMembers(Sql.mysql(), new MysqlErrors()).behind(members);
   }
 
   /** The members of a Galera or Group Replication cluster count as one server. */

@@ -2,6 +2,7 @@ package dev.rowan.dialects.server;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.rowan.dialects.failover.Primary;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.sql.Connection;
@@ -9,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +116,11 @@ public final class Hosts implements AutoCloseable {
     boolean takesWrites(Connection connection) throws SQLException;
 
     Candidate examine(Connection connection) throws SQLException;
+
+    /** Of servers that have the same cluster ID, returns those that lack the others' commits. */
+    default Set<Address> behind(Map<Address, Connection> members) throws SQLException {
+      return Set.of();
+    }
 
     /** The error that says most about why no address could be used. */
     SQLException explain(List<SQLException> failures);
@@ -304,26 +311,46 @@ public final class Hosts implements AutoCloseable {
     for (Address address : writable.size() > 1 ? writable : List.<Address>of()) {
       candidates.put(address, dialect.examine(requireNonNull(sessions.get(address)).connection()));
     }
-    Address winner = candidates.isEmpty() ? writable.getFirst() : newest(candidates);
-    Candidate best = candidates.get(winner);
-    var same =
-        writable.stream()
-            .collect(
-                Collectors.partitioningBy(
-                    address ->
-                        best == null || best.isSameAs(requireNonNull(candidates.get(address))),
-                    Collectors.toSet()));
-    Set<Address> others = requireNonNull(same.get(false));
+    Address newest = candidates.isEmpty() ? writable.getFirst() : newest(candidates);
+    Candidate best = candidates.get(newest);
+    List<Address> equal =
+        best == null
+            ? writable
+            : current(
+                writable.stream()
+                    .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
+                    .toList(),
+                best,
+                sessions);
+    Address winner = equal.contains(newest) ? newest : equal.getFirst();
+    Set<Address> others =
+        writable.stream().filter(address -> !equal.contains(address)).collect(Collectors.toSet());
     if (!rivals.containsAll(others)) {
       LOG.atWarn()
           .addKeyValue("primary", winner)
           .addKeyValue("others", others)
           .log("other database hosts accept writes too; stop them or make them read-only");
     }
-    aliases = requireNonNull(same.get(true));
+    aliases = Set.copyOf(equal);
     rivals = others;
     choose(winner);
     return winner;
+  }
+
+  /** Of the addresses that lead to one server or cluster, returns those that have all commits. */
+  private List<Address> current(List<Address> same, Candidate best, Map<Address, Session> sessions)
+      throws SQLException {
+    if (same.size() == 1 || best.primary().fingerprint() != Primary.ANY) {
+      return same;
+    }
+    Map<Address, Connection> members = new HashMap<>();
+    same.forEach(
+        address -> members.put(address, requireNonNull(sessions.get(address)).connection()));
+    Set<Address> behind = dialect.behind(members);
+    if (behind.size() == same.size()) {
+      throw unordered(same + " have the ID of one cluster, and different commits");
+    }
+    return same.stream().filter(address -> !behind.contains(address)).toList();
   }
 
   /** Among equal servers, the chosen one stays, unless it has stalled. */
@@ -337,14 +364,18 @@ public final class Hosts implements AutoCloseable {
         return candidate.getKey();
       }
     }
+    throw unordered(
+        candidates.entrySet().stream()
+            .map(each -> each.getKey() + " on timeline " + each.getValue().primary().timeline())
+            .collect(Collectors.joining(", ")));
+  }
+
+  /** Stops using any server, and returns the reason. */
+  private SQLException unordered(String servers) {
     choose(null);
-    throw new SQLException(
+    return new SQLException(
         "several hosts accept writes, and nothing shows which has the current data: %s. Stop the others, or make them read-only"
-            .formatted(
-                candidates.entrySet().stream()
-                    .map(each ->
-                        each.getKey() + " on timeline " + each.getValue().primary().timeline())
-                    .collect(Collectors.joining(", "))),
+            .formatted(servers),
         UNAVAILABLE);
   }
 

@@ -1,0 +1,108 @@
+package dev.rowan.dialects.server;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the servers that have the ID of a Galera or Group Replication cluster, but not its commits.
+ * A member keeps that ID when it is restarted outside its cluster, or bootstraps a second one.
+ *
+ * <p>It reads the newest head of every server, and then checks that each has those of the others.
+ */
+public final class ClusterMembers {
+  /** Members of Group Replication apply each other's commits a moment later. */
+  private static final int LOOKS_MAX = 3;
+
+  private static final Duration LOOK_PAUSE = Duration.ofMillis(100);
+
+  private final Sql sql;
+  private final ServerErrors errors;
+
+  /** The newest commits of a server. An idle store only has heartbeats. */
+  private record Newest(long position, long token, @Nullable Timestamp heartbeat) {}
+
+  public ClusterMembers(Sql sql, ServerErrors errors) {
+    this.sql = sql;
+    this.errors = errors;
+  }
+
+  /** Returns the servers that lack a commit of another one: all of them if they have diverged. */
+  public <S> Set<S> behind(Map<S, Connection> servers) throws SQLException {
+    Map<S, Newest> seen = new HashMap<>();
+    for (var server : servers.entrySet()) {
+      seen.put(server.getKey(), newest(server.getValue()));
+    }
+    Set<S> behind = new HashSet<>(servers.keySet());
+    for (int look = 1; look <= LOOKS_MAX && !behind.isEmpty(); look++) {
+      LockSupport.parkNanos(look == 1 ? 0 : LOOK_PAUSE.toNanos());
+      for (S server : List.copyOf(behind)) {
+        if (hasAll(requireNonNull(servers.get(server)), seen.values())) {
+          behind.remove(server);
+        }
+      }
+    }
+    return behind;
+  }
+
+  private boolean hasAll(Connection server, Collection<Newest> others) throws SQLException {
+    Newest own = newest(server);
+    for (Newest other : others) {
+      boolean sameHead = own.position == other.position && own.token == other.token;
+      if (sameHead ? isOlder(own.heartbeat, other.heartbeat) : !hasEarlier(server, own, other)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isOlder(@Nullable Timestamp own, @Nullable Timestamp other) {
+    return own != null && other != null && own.toInstant().isBefore(other.toInstant());
+  }
+
+  /** A position that the server has forgotten is far behind its head. */
+  private boolean hasEarlier(Connection server, Newest own, Newest other) throws SQLException {
+    if (own.position <= other.position) {
+      return false;
+    }
+    try (PreparedStatement select = sql.prepare(server, Rendered.HEADS_AFTER, other.position - 1);
+        ResultSet heads = select.executeQuery()) {
+      return heads.next() && (heads.getLong(1) > other.position || heads.getLong(4) == other.token);
+    }
+  }
+
+  private Newest newest(Connection server) throws SQLException {
+    if (server.getCatalog() == null || server.getCatalog().isEmpty()) {
+      return new Newest(0, 0, null);
+    }
+    try (PreparedStatement selectHead = sql.prepare(server, Rendered.NEWEST_HEAD);
+        PreparedStatement selectHeartbeat = sql.prepare(server, Rendered.NEWEST_HEARTBEAT);
+        ResultSet head = selectHead.executeQuery();
+        ResultSet heartbeat = selectHeartbeat.executeQuery()) {
+      Timestamp time = heartbeat.next() ? heartbeat.getTimestamp(1) : null;
+      return head.next()
+          ? new Newest(head.getLong(1), head.getLong(4), time)
+          : new Newest(0, 0, null);
+    } catch (SQLException e) {
+      if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {
+        return new Newest(0, 0, null);
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package dev.rowan.dialects.mysql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.dialects.InstanceRow;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.server.ClusterMembers;
+import dev.rowan.dialects.sql.Sql;
+import dev.rowan.harness.Suite;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two databases of one server stand for two servers that have the ID of one cluster. */
+@Suite.Databases
+final class MysqlClusterMembersTest {
+  private final String one = Server.newDatabase();
+  private final String other = Server.newDatabase();
+
+  @BeforeEach
+  void createStores() throws LogException {
+    Server.open(one).close();
+    Server.open(other).close();
+  }
+
+  private static void append(String database, long position, long token) throws SQLException {
+    Server.execute(
+        database,
+        "INSERT INTO head (position, revision, compact_revision, token) VALUES (%d, 1, -1, %d)"
+            .formatted(position, token));
+  }
+
+  private Set<String> behind() throws SQLException {
+    try (Connection first = Server.connect(one);
+        Connection second = Server.connect(other)) {
+      return new ClusterMembers(Sql.mysql(), new MysqlErrors())
+          .behind(Map.of(one, first, other, second));
+    }
+  }
+
+  @Test
+  void membersWithTheSameCommitsAreBothCurrent() throws SQLException {
+    append(one, 2, 7);
+    append(other, 2, 7);
+
+    assertThat(behind()).isEmpty();
+  }
+
+  @Test
+  void memberThatLacksACommitIsBehind() throws SQLException {
+    append(one, 2, 7);
+
+    assertThat(behind()).containsExactly(other);
+  }
+
+  @Test
+  void membersThatHaveBothWrittenAreBothBehind() throws SQLException {
+    append(one, 2, 7);
+    append(one, 3, 8);
+    append(other, 2, 9);
+
+    assertThat(behind()).containsExactlyInAnyOrder(one, other);
+  }
+
+  @Test
+  void memberOfAnIdleStoreThatLacksTheLastHeartbeatIsBehind() throws LogException, SQLException {
+    for (String database : List.of(other, one)) {
+      try (SharedLog log = Server.open(database)) {
+        var _ = log.announce(new InstanceRow(1, 1, "a", List.of()));
+      }
+    }
+    Server.execute(other, "UPDATE instance SET seen = seen - INTERVAL 5 SECOND");
+
+    assertThat(behind()).containsExactly(other);
+  }
+}
