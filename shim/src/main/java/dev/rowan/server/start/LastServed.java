@@ -11,10 +11,13 @@ import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.RevisionSkip;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.function.IntToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,16 +31,23 @@ import org.jspecify.annotations.Nullable;
  * @param owner as in {@link KnownState}
  * @param location a hash of the endpoint
  * @param vanished whether the store was gone, or its database unavailable, when it was last used
+ * @param stopped whether the server has stopped in an orderly way
  */
 public record LastServed(
-    Head head, long epoch, boolean owner, long timeMillis, int location, boolean vanished) {
+    Head head,
+    long epoch,
+    boolean owner,
+    long timeMillis,
+    int location,
+    boolean vanished,
+    boolean stopped) {
   private static final String PREFIX = "rowan last served";
 
   /** All records have the same length, so that one write in place replaces another. */
   private static final String FORMAT =
       PREFIX
           + " cluster=%016x position=%016x token=%016x revision=%016x epoch=%016x time=%016x"
-          + " location=%08x vanished=%x owner=%x\n";
+          + " location=%08x vanished=%x owner=%x stopped=%x\n";
 
   private static final Pattern CONTENT =
       Pattern.compile(FORMAT.replaceAll("%[0-9]*x", "([0-9a-f]{1,16})"));
@@ -76,7 +86,8 @@ public record LastServed(
         field.applyAsLong(9) != 0,
         field.applyAsLong(6),
         (int) field.applyAsLong(7),
-        field.applyAsLong(8) != 0);
+        field.applyAsLong(8) != 0,
+        field.applyAsLong(10) != 0);
   }
 
   private static String content(Path file) throws IOException {
@@ -118,8 +129,31 @@ public record LastServed(
             timeMillis,
             location,
             vanished ? 1 : 0,
-            owner ? 1 : 0)
+            owner ? 1 : 0,
+            stopped ? 1 : 0)
         .getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Overwrites the record in place. Blocks. */
+  void write(Path file, boolean sync) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(
+            file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+      channel.write(ByteBuffer.wrap(encode()), 0);
+      if (sync) {
+        channel.force(false);
+      }
+    }
+  }
+
+  /**
+   * The record after a start has found the database unavailable. If the server had crashed, the
+   * database may have failed together with it, and may come back empty.
+   */
+  LastServed withOutageOf(Endpoint endpoint) {
+    return stopped || location != location(endpoint)
+        ? this
+        : new LastServed(head, epoch, owner, timeMillis, location, true, false);
   }
 
   boolean hasVanishedFrom(Endpoint endpoint) {

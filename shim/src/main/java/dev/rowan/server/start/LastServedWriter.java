@@ -5,13 +5,9 @@ import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.FollowRows;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +41,7 @@ public final class LastServedWriter implements AutoCloseable {
   // Guarded by this object.
   private boolean checked;
   private boolean warned;
+  private boolean stopping;
   private boolean closed;
 
   /**
@@ -95,7 +92,8 @@ public final class LastServedWriter implements AutoCloseable {
             !FollowRows.follows(store.replica().ownership()),
             System.currentTimeMillis(),
             LastServed.location(endpoint),
-            vanished);
+            vanished,
+            stopping);
     try {
       if (!checked || vanished) {
         Files.createDirectories(file.toAbsolutePath().getParent());
@@ -104,17 +102,7 @@ public final class LastServedWriter implements AutoCloseable {
         }
         checked = true;
       }
-      try (FileChannel channel =
-          FileChannel.open(
-              file,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.WRITE,
-              LinkOption.NOFOLLOW_LINKS)) {
-        channel.write(ByteBuffer.wrap(record.encode()), 0);
-        if (sync) {
-          channel.force(false);
-        }
-      }
+      record.write(file, sync);
     } catch (IOException e) {
       if (!warned) {
         warned = true;
@@ -129,6 +117,7 @@ public final class LastServedWriter implements AutoCloseable {
   @Override
   public synchronized void close() {
     boolean deleted = storeFile != null && Files.notExists(storeFile);
+    stopping = true;
     write(deleted || lostWrites.isMissing(), true);
     closed = true;
   }

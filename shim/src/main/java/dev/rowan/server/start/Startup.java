@@ -39,6 +39,7 @@ import dev.rowan.store.Store;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.logging.OutageLog;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +83,7 @@ public final class Startup {
   private final Surveyor surveyor;
 
   /** Null for a quorum's member, and if this machine has no record. */
-  private final @Nullable LastServed lastServed;
+  private @Nullable LastServed lastServed;
 
   /** How this start has filled the store; null if it hasn't. */
   private @Nullable String filled;
@@ -159,8 +160,23 @@ public final class Startup {
           throw new StartException(Refusals.explain(e, config.endpoint()), e);
         }
         outage.failed(e);
+        noteOutage();
       }
       pause("database");
+    }
+  }
+
+  private void noteOutage() {
+    LastServed marked = lastServed == null ? null : lastServed.withOutageOf(config.endpoint());
+    if (marked == null || marked.equals(lastServed)) {
+      return;
+    }
+    lastServed = marked;
+    surveyor.foundVanished(marked);
+    try {
+      marked.write(recordFile(config), true);
+    } catch (IOException e) {
+      LOG.atDebug().addKeyValue("error", e.toString()).log("the local record cannot be written");
     }
   }
 

@@ -148,7 +148,9 @@ class PlannerTest {
         source,
         file && (bits & 1) != 0,
         file && (bits & 2) != 0 ? Map.of() : null,
-        (bits & 16) != 0 ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, true) : null,
+        (bits & 16) != 0
+            ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, true, false)
+            : null,
         (bits & 4) != 0,
         (bits & 8) != 0 ? failure : null);
   }
