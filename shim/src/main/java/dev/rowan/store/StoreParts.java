@@ -216,9 +216,7 @@ final class StoreParts {
     state.register(register);
     sequencer.register(register);
     hub.register(register);
-    if (failover != null) {
-      failover.register(register);
-    }
+    Failover.register(failover, register);
     size.register(register);
     leadership().register(host.metrics());
     register.gauge(

@@ -120,6 +120,11 @@ abstract class FailoverContract {
       database.failOver();
       b.process().resume();
 
+      await()
+          .failFast(
+              "work piles up behind the recovery",
+              () -> Scrape.of(b.port()).value("rowan_queue_requests") > 50)
+          .until(() -> b.process().log().contains("may have lost acknowledged writes"));
       assertThat(put(b, "new")).isGreaterThan(lost + 1_000_000);
       assertCompacted(b, lost);
       assertThat(keys(b)).containsExactly("kept", "new", "read by b");
@@ -267,6 +272,24 @@ abstract class FailoverContract {
 
       ServerProcess again =
           Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.folder());
+
+      assertThat(again.awaitExit()).isEqualTo(1);
+      assertThat(again.log()).contains("disappeared while Rowan served it");
+    }
+  }
+
+  @Test
+  void databaseThatFailsTogetherWithRowanAndComesBackEmptyIsRefused() throws Exception {
+    try (Server server = Rowan.over(database.endpoint(database.primary()))) {
+      put(server, "lost");
+      server.process().kill();
+      dropTables();
+      database.primary().kill();
+      ServerProcess again =
+          Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.folder());
+      await().until(() -> again.log().contains("the database is not available"));
+
+      database.primary().startAgain();
 
       assertThat(again.awaitExit()).isEqualTo(1);
       assertThat(again.log()).contains("disappeared while Rowan served it");

@@ -83,8 +83,9 @@ final class MariaDbFailoverIT extends FailoverContract {
     }
   }
 
+  /** Another machine may have served the store since, and its writes may have been rolled back. */
   @Test
-  void rebuiltTableSkipsNothingIfTheRecordEndsWhereTheStoreDoes() throws Exception {
+  void recreatedTableRaisesTheRevisionEvenIfTheRecordEndsWhereTheStoreDoes() throws Exception {
     String endpoint = database.endpoint(database.primary());
     try (Server server = Rowan.over(endpoint);
         Connection connection = database.connect(database.primary());
@@ -96,7 +97,7 @@ final class MariaDbFailoverIT extends FailoverContract {
 
       server.process().startAgain();
 
-      assertThat(put(server, "after")).isEqualTo(last + 1);
+      assertThat(put(server, "after")).isGreaterThan(last + 1_000_000);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -40,6 +41,7 @@ public final class LogPoller implements AutoCloseable {
   private long notifiedNanos = System.nanoTime() - PAUSE_MAX.toNanos();
   private volatile long notified;
   private final AtomicBoolean following = new AtomicBoolean();
+  private CompletableFuture<Long> polled = CompletableFuture.completedFuture(0L);
   private volatile boolean stopping;
 
   /**
@@ -91,8 +93,10 @@ public final class LogPoller implements AutoCloseable {
       long position = sequencer.positionToReach();
       sequencer.grace().headReceived();
       if (position > index.view().position()) {
-        // The index shows success, and the next question follows a failure.
-        var _ = sequencer.sync(position, true);
+        // Only one waits, or a long recovery would leave a queue of them ahead of the writes.
+        if (polled.isDone()) {
+          polled = sequencer.sync(position, true);
+        }
         long now = System.nanoTime();
         if (now - notifiedNanos > PAUSE_MAX.toNanos()) {
           // While notifications come, there is no reason to ask more often.

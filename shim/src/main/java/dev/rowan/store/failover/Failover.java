@@ -148,20 +148,24 @@ public final class Failover {
     return !FailoverRows.of(log.inspect().rows()).reports().isEmpty();
   }
 
-  /** Exports the failovers and their outcomes. Called once. */
-  public void register(Registrar register) {
+  /**
+   * Exports the failovers and their outcomes. Called once.
+   *
+   * @param failover null for a quorum's member, which exports zeros
+   */
+  public static void register(@Nullable Failover failover, Registrar register) {
     register.counter(
         "Changes of the database's timeline, by a promotion or a restore.",
-        failovers::get,
+        () -> failover == null ? 0 : failover.failovers.get(),
         "rowan_database_failovers_total");
     register.counter(
         "Batches that this instance appended again after a failover.",
-        replayed::get,
+        () -> failover == null ? 0 : failover.replayed.get(),
         "rowan_replayed_batches_total");
     register.gauge(
         "When the store last skipped revisions because writes may be lost; 0 if never.",
         () -> {
-          RevisionSkip skip = lastSkip();
+          RevisionSkip skip = failover == null ? null : failover.lastSkip();
           boolean lost = skip != null && skip.cause() != RevisionSkip.Cause.COMMAND;
           return skip != null && lost ? skip.timeMillis() / 1000.0 : 0;
         },

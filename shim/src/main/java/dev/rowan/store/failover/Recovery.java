@@ -19,6 +19,7 @@ import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.model.RevisionSkip.Cause;
+import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,7 @@ final class Recovery {
   private final Head known;
   private final boolean owner;
   private final long beganNanos;
+  private final Throttle loggedWait = new Throttle(Duration.ofSeconds(10));
 
   /** The last inspection. */
   private Inspected now;
@@ -136,9 +138,10 @@ final class Recovery {
     now = log.inspect();
     rows = FailoverRows.of(now.rows());
     long awaited = rows.reports().values().stream().mapToLong(Report::position).max().orElse(0);
-    // Beyond the reports, the writer is the replica's relay log, or else an earlier version.
+    // Beyond the reports, the writer is the replica's relay log, unless an earlier version runs.
     boolean applying =
         !applyWait().isZero()
+            && !self.sharesWithEarlierVersion()
             && config.nanoTime().getAsLong() - beganNanos < APPLYING_MAX.toNanos();
     if (!now.primary().equals(before.primary())
         || rows.reports().size() > reports
@@ -170,9 +173,7 @@ final class Recovery {
     if (log instanceof FailoverLog shared && !own.equals(rows.reports().get(self.instanceId()))) {
       self.reporting(now.primary(), rows);
       shared.report(own.row(self.instanceId()));
-    } else if (changed
-        && missing.isEmpty()
-        && ((silent().isEmpty() && hasWitnesses()) || isWhereItStopped(before))) {
+    } else if (changed && missing.isEmpty() && silent().isEmpty() && hasWitnesses()) {
       checkRestoreIsComplete(before);
       startEpoch();
     } else if (changed && mayStillRecover(before, missing)) {
@@ -276,19 +277,6 @@ final class Recovery {
     return !rows.registered().isEmpty() && !self.sharesWithEarlierVersion();
   }
 
-  /**
-   * Whether the same server has the log exactly as this machine left it, with nobody else
-   * registered. MariaDB shows a new creation time of its tables after a mere chown.
-   */
-  private boolean isWhereItStopped(Timeline before) {
-    KnownState recorded = self.recorded();
-    Head last = recorded == null ? null : recorded.head();
-    // The batch that removes an instance's registration follows its last record.
-    return last != null
-        && before.hasServerOf(now.primary().timeline())
-        && now.head().position() - last.position() + rows.registered().size() <= 1;
-  }
-
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
     boolean ahead = missing.stream().allMatch(each -> each.position() > now.head().position());
     boolean awaited =
@@ -320,6 +308,12 @@ final class Recovery {
             ? self.replayable(now)
             : null;
     if (next == null) {
+      if (loggedWait.passes()) {
+        LOG.atInfo()
+            .addKeyValue("silentInstances", silent().size())
+            .addKeyValue("position", now.head().position())
+            .log("writes wait until the other instances have reported, and the log stands still");
+      }
       Thread.sleep(config.reportWait().dividedBy(PAUSES_PER_WAIT));
       return;
     }
