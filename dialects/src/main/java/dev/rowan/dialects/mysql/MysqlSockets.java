@@ -17,16 +17,20 @@ public final class MysqlSockets extends ConfigurableSocketFactory {
   static final String TARGET = "rowanSocket";
 
   private String target = "";
+  private String group = "";
 
   @Override
   public void setConfiguration(Configuration config, String host) {
     target = config.nonMappedOptions().getProperty(TARGET, "");
+    group = config.nonMappedOptions().getProperty(AddressedSocket.GROUP, "");
   }
 
   /** The only method that the driver calls. */
   @Override
   public Socket createSocket() throws IOException {
-    return target.startsWith("/") ? new UnixSocket(target, null) : new AddressedSocket(target);
+    return target.startsWith("/")
+        ? new UnixSocket(target, null)
+        : new AddressedSocket(target, group);
   }
 
   @Override

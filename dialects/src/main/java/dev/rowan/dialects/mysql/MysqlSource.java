@@ -1,5 +1,6 @@
 package dev.rowan.dialects.mysql;
 
+import dev.rowan.dialects.server.AddressedSocket;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.PasswordFile;
 import dev.rowan.dialects.server.ServerSource;
@@ -114,6 +115,7 @@ final class MysqlSource extends ServerSource {
     } else if (address.ip() != null && !all.containsKey("socketFactory")) {
       all.put("socketFactory", MysqlSockets.class.getName());
       all.put(MysqlSockets.TARGET, address.ip().getHostAddress());
+      all.put(AddressedSocket.GROUP, address.socketGroup());
     }
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
     String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;

@@ -1,5 +1,7 @@
 package dev.rowan.dialects.postgres;
 
+import dev.rowan.dialects.server.AddressedSocket;
+import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.PasswordFile;
 import dev.rowan.dialects.server.UnixSocket;
 import java.io.IOException;
@@ -43,7 +45,8 @@ final class PostgresLogin {
    * Retries a rejected password of a file once. The file may have changed after it was read, or its
    * line may end with spaces that aren't part of the password.
    */
-  Connection at(PostgresHost host, @Nullable InetAddress address) throws SQLException {
+  Connection at(Hosts.Address address) throws SQLException {
+    PostgresHost host = PostgresHost.parse(address.host());
     Password first = password(host);
     try {
       return connect(host, address, first.value());
@@ -78,18 +81,18 @@ final class PostgresLogin {
     }
   }
 
-  private Connection connect(
-      PostgresHost host, @Nullable InetAddress address, @Nullable String password)
+  private Connection connect(PostgresHost host, Hosts.Address address, @Nullable String password)
       throws SQLException {
     Properties all = new Properties();
     all.putAll(properties);
     if (password != null) {
       PGProperty.PASSWORD.set(all, password);
     }
-    String target = target(host, address);
+    String target = target(host, address.ip());
     if (target != null && !properties.containsKey(PGProperty.SOCKET_FACTORY.getName())) {
       PGProperty.SOCKET_FACTORY.set(all, PostgresSockets.class.getName());
       PGProperty.SOCKET_FACTORY_ARG.set(all, target);
+      all.put(AddressedSocket.GROUP, address.socketGroup());
     }
     if (host.isSocket()) {
       // PostgreSQL offers no encryption on a unix socket.

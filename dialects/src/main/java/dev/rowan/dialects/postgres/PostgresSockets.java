@@ -24,6 +24,7 @@ public final class PostgresSockets extends SocketFactory {
   public static final String ADDRESSES = "hostaddr";
 
   private final String target;
+  private final String group;
   private final @Nullable String peer;
 
   /**
@@ -32,13 +33,16 @@ public final class PostgresSockets extends SocketFactory {
    */
   public PostgresSockets(Properties info) {
     this.target = Objects.requireNonNull(PGProperty.SOCKET_FACTORY_ARG.getOrDefault(info));
+    this.group = info.getProperty(AddressedSocket.GROUP, "");
     this.peer = info.getProperty(PEER);
   }
 
   /** The only method that the driver calls. */
   @Override
   public Socket createSocket() throws IOException {
-    return target.startsWith("/") ? new UnixSocket(target, peer) : new AddressedSocket(target);
+    return target.startsWith("/")
+        ? new UnixSocket(target, peer)
+        : new AddressedSocket(target, group);
   }
 
   @Override

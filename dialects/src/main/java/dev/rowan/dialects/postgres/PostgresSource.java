@@ -77,7 +77,7 @@ final class PostgresSource extends ServerSource {
   }
 
   Hosts.Session connect(Hosts.Address address) throws SQLException {
-    Connection connection = login.at(PostgresHost.parse(address.host()), address.ip());
+    Connection connection = login.at(address);
     try (Statement statement = connection.createStatement()) {
       boolean takesWrites = servers.takesWrites(connection);
       if (timeZone != null) {

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -61,6 +62,7 @@ public final class Hosts implements AutoCloseable {
 
   private final List<String> hosts;
   private final Dialect dialect;
+  private final UUID id = UUID.randomUUID();
   private final ReentrantLock electing = new ReentrantLock();
   private final AtomicBoolean checking = new AtomicBoolean();
 
@@ -90,8 +92,17 @@ public final class Hosts implements AutoCloseable {
   private volatile long checkedNanos = System.nanoTime();
   private volatile @Nullable Watch watch;
 
-  /** A host as the endpoint names it, and one of its IP addresses unless it has none. */
-  public record Address(String host, @Nullable InetAddress ip) {
+  /**
+   * A host as the endpoint names it, and one of its IP addresses unless it has none.
+   *
+   * @param owner tells apart the stores of one process
+   */
+  public record Address(String host, @Nullable InetAddress ip, UUID owner) {
+    /** The group of the {@link AddressedSocket}s to this address. */
+    public String socketGroup() {
+      return owner + " " + this;
+    }
+
     @Override
     public String toString() {
       return ip == null || host.contains(ip.getHostAddress())
@@ -211,15 +222,17 @@ public final class Hosts implements AutoCloseable {
       String name = dialect.name(host);
       try {
         if (name == null) {
-          all.add(new Address(host, null));
+          all.add(new Address(host, null, id));
         } else {
-          Stream.of(InetAddress.getAllByName(name)).forEach(ip -> all.add(new Address(host, ip)));
+          Stream.of(InetAddress.getAllByName(name))
+              .forEach(ip -> all.add(new Address(host, ip, id)));
         }
       } catch (UnknownHostException e) {
         // A failed lookup doesn't show that the address has changed. Without one, the driver
         // reports the error.
         Address current = chosen;
-        all.add(current != null && current.host.equals(host) ? current : new Address(host, null));
+        all.add(
+            current != null && current.host.equals(host) ? current : new Address(host, null, id));
       }
     }
     return all;
@@ -401,6 +414,8 @@ public final class Hosts implements AutoCloseable {
       if (address != null) {
         LOG.atInfo().addKeyValue("host", address).log("another database host takes writes");
       }
+      // A call that waits for the former server would keep its instance from recovering.
+      AddressedSocket.closeAll(before.socketGroup());
       Watch watching = watch;
       if (watching != null) {
         watching.changed.run();

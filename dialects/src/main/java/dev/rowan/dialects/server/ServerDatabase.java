@@ -282,6 +282,9 @@ public abstract class ServerDatabase {
   /** Adds {@link Schema#FOLLOWER} to the stored version or subtracts it, unless that is done. */
   final void markFollower(Connection connection, boolean follows) throws SQLException {
     int from = follows ? 0 : Schema.FOLLOWER;
+    if ((sql().number(connection, Rendered.SCHEMA_VERSION) >= Schema.FOLLOWER) == follows) {
+      return;
+    }
     int step = follows ? Schema.FOLLOWER : -Schema.FOLLOWER;
     sql().update(connection, Rendered.MOVE_SCHEMA_VERSION, step, from, from + Schema.HISTORY);
   }

@@ -1,0 +1,69 @@
+package dev.rowan.dialects.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The server accepts the connection in its kernel, and never reads or answers. */
+final class AddressedSocketTest {
+  private final String group = UUID.randomUUID().toString();
+  private ServerSocket server;
+  private AddressedSocket socket;
+
+  @BeforeEach
+  void connect() throws IOException {
+    server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+    socket = new AddressedSocket("127.0.0.1", group);
+    socket.connect(new InetSocketAddress(server.getLocalPort()), 0);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    socket.close();
+    server.close();
+  }
+
+  @Test
+  void writeThatTheServerDoesNotTakeTimesOut() throws IOException {
+    socket.setSoTimeout(100);
+    OutputStream out = socket.getOutputStream();
+
+    assertThatThrownBy(
+            () -> {
+              while (true) {
+                out.write(new byte[8192]);
+              }
+            })
+        .isInstanceOf(SocketTimeoutException.class);
+  }
+
+  @Test
+  void closingAGroupClosesOnlyItsSockets() {
+    AddressedSocket.closeAll("another group");
+    assertThat(socket.isClosed()).isFalse();
+
+    AddressedSocket.closeAll(group);
+    assertThat(socket.isClosed()).isTrue();
+  }
+
+  /** TLS reads after it has shut the output down. */
+  @Test
+  void readAfterTheOutputWasShutDownDoesNotWait() throws IOException {
+    InputStream in = socket.getInputStream();
+
+    socket.shutdownOutput();
+
+    assertThat(in.read()).isEqualTo(-1);
+  }
+}
