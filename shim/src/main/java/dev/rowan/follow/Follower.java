@@ -189,7 +189,8 @@ public final class Follower implements Upstream, AutoCloseable {
   }
 
   private boolean mayServe() {
-    return !copy.ownership().getSourceAuthenticates();
+    Ownership ownership = copy.ownership();
+    return !FollowRows.follows(ownership) || !ownership.getSourceAuthenticates();
   }
 
   @Override

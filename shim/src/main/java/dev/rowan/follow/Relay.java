@@ -126,9 +126,12 @@ final class Relay implements AutoCloseable {
 
     /** Whether carrying the command out twice does no harm. */
     boolean isRepeatable() {
-      return Command.repeatable(command)
-          || command instanceof Command.Alarm
-          || (command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn));
+      return Command.repeatable(command) || command instanceof Command.Alarm || readsKeys();
+    }
+
+    /** Whether this is a read that the source serves because the copy is overtaken. */
+    boolean readsKeys() {
+      return command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn);
     }
 
     void respond(R response) {
@@ -160,6 +163,28 @@ final class Relay implements AutoCloseable {
   }
 
   <R> void submit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
+    if (!FollowRows.owns(copy.ownership())) {
+      admit(command, caller, reply);
+      return;
+    }
+    // The store limits its own queue, and times its commands out.
+    copy.store
+        .replica()
+        .submitHere(
+            command,
+            caller,
+            Replies.of(
+                response -> Replies.answer(reply, response),
+                failure -> {
+                  if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
+                    admit(command, caller, reply);
+                  } else {
+                    reply.onError(failure);
+                  }
+                }));
+  }
+
+  private <R> void admit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
     Call<R> call = new Call<>(command, caller, reply);
     long waiting = bytes.getAndAdd(command.sizeBytes());
     unanswered.add(call);
@@ -187,7 +212,10 @@ final class Relay implements AutoCloseable {
             || (phase == Ownership.Phase.SWITCHING
                 && call.command instanceof Command.LeaseKeepAlive);
     Member member = relays ? source.ready(ownership) : null;
-    if (member != null) {
+    if (relays && call.readsKeys() && keeper.isAlarmedByOthers()) {
+      // Another store may have taken over, and the source would lack its writes.
+      call.fail(EtcdError.CORRUPT.exception());
+    } else if (member != null) {
       send(call, member, ownership);
     } else if (phase == Ownership.Phase.OWN
         || (phase == Ownership.Phase.FROZEN && Command.reads(call.command))) {

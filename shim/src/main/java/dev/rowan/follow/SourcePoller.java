@@ -1,13 +1,12 @@
 package dev.rowan.follow;
 
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.LinearizableRead;
-import dev.rowan.telemetry.tracing.CallTrace;
+import dev.rowan.store.request.WaitingRead;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,8 +37,8 @@ final class SourcePoller {
   private final Timing timing;
   private final Supplier<Executor> home;
   private final Loop loop;
-  private final Queue<Read> waiting = new ConcurrentLinkedQueue<>();
-  private final Set<Read> unanswered = ConcurrentHashMap.newKeySet();
+  private final Queue<WaitingRead> waiting = new ConcurrentLinkedQueue<>();
+  private final Set<WaitingRead> unanswered = ConcurrentHashMap.newKeySet();
 
   /** The source's compact revision, which the copy may not have reached. */
   private long compactRevision = -1;
@@ -61,48 +60,6 @@ final class SourcePoller {
     this.loop = loop;
   }
 
-  /** A read that continues on the event loop that it came from. */
-  private final class Read extends TimedCall {
-    private final LinearizableRead read;
-    private final Executor loop = home.get();
-
-    Read(LinearizableRead read) {
-      super(System.nanoTime() + timing.requestMax().toNanos(), CallTrace.current());
-      this.read = read;
-      trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
-    }
-
-    void run() {
-      try {
-        loop.execute(this::runHere);
-      } catch (RejectedExecutionException e) {
-        fail(EtcdError.STOPPED.exception());
-      }
-    }
-
-    private void runHere() {
-      try {
-        if (claim()) {
-          unanswered.remove(this);
-          trace().within(read::run);
-        }
-      } catch (RuntimeException e) {
-        log.atError().setCause(e).log("a read failed");
-        answerError(EtcdError.INTERNAL.exception());
-      }
-    }
-
-    @Override
-    protected void answerError(EtcdException error) {
-      unanswered.remove(this);
-      try {
-        read.reject(error);
-      } catch (RuntimeException e) {
-        log.atDebug().setCause(e).log("a caller was gone before its answer");
-      }
-    }
-  }
-
   /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
   void whenCurrent(LinearizableRead read) {
     Ownership ownership = copy.ownership();
@@ -110,7 +67,8 @@ final class SourcePoller {
       read.run();
       return;
     }
-    Read queued = new Read(read);
+    WaitingRead queued =
+        new WaitingRead(read, home.get(), System.nanoTime() + timing.requestMax().toNanos());
     unanswered.add(queued);
     waiting.add(queued);
     loop.wake();
@@ -118,12 +76,13 @@ final class SourcePoller {
 
   /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
   long rejectLate(long nowNanos) {
+    unanswered.removeIf(WaitingRead::claimed);
     return TimedCall.failLate(unanswered, nowNanos);
   }
 
   Duration step() throws InterruptedException {
-    List<Read> reads = new ArrayList<>();
-    for (Read read = waiting.poll(); read != null; read = waiting.poll()) {
+    List<WaitingRead> reads = new ArrayList<>();
+    for (WaitingRead read = waiting.poll(); read != null; read = waiting.poll()) {
       if (!read.claimed()) {
         reads.add(read);
       }
@@ -155,15 +114,24 @@ final class SourcePoller {
   }
 
   /** The timer rejects the reads if the copy isn't there in time. */
-  private static void runAfter(CompletableFuture<Void> reached, List<Read> reads) {
+  private void runAfter(CompletableFuture<Void> reached, List<WaitingRead> reads) {
     var _ =
         reached.whenComplete((_, failure) -> {
           if (failure == null) {
-            reads.forEach(Read::run);
+            reads.forEach(this::runAtHome);
           } else if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
             reads.forEach(read -> read.fail(EtcdError.OWNER_CHANGED.exception()));
           }
         });
+  }
+
+  private void runAtHome(WaitingRead read) {
+    unanswered.remove(read);
+    try {
+      read.home().execute(read::run);
+    } catch (RejectedExecutionException e) {
+      read.fail(EtcdError.STOPPED.exception());
+    }
   }
 
   /** Asks the member in use. If that fails, it looks for another one. */

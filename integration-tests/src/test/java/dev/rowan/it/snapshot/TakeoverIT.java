@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
@@ -14,6 +15,7 @@ import dev.rowan.it.GoProgram;
 import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
@@ -25,6 +27,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Short takeovers from a real etcd, while clients write and watch. */
 @Suite.Follow
@@ -132,6 +136,49 @@ final class TakeoverIT {
             .until(() ->
                 client.kv().range(Requests.all().setCountOnly(true).build()).getCount() == 50);
         assertThat(switchAt(rowan)).contains("HashKV at revision 51");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "postgres", "mariadb"})
+  void instancesCopyAnEtcdAgainThatWasCompactedWhileTheyWereDown(String kind) {
+    String database =
+        switch (kind) {
+          case "postgres" -> PostgresServer.shared().newDatabase();
+          case "mariadb" -> MariaDbServer.shared().newDatabase();
+          default -> Rowan.newFile();
+        };
+    try (Server etcd = Etcd.start();
+        Client direct = etcd.client()) {
+      String[] flags = {follow(etcd), "--history-retention=1h"};
+      long lease =
+          direct.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+      for (String key : List.of("changed", "deleted", "kept", "recreated")) {
+        var _ = direct.kv().put(Requests.put(key, "old").setLease(lease).build());
+      }
+      Embedded.over(database, flags).close();
+      Tools.etcdctl(etcd, "del", "deleted");
+      Tools.etcdctl(etcd, "del", "recreated");
+      Tools.etcdctl(etcd, "put", "changed", "new");
+      Tools.etcdctl(etcd, "put", "added", "new");
+      Tools.etcdctl(etcd, "compact", "--physical", "9");
+      Tools.etcdctl(etcd, "put", "recreated", "new");
+
+      try (Server one = Embedded.over(database, flags);
+          Server other = kind.equals("sqlite") ? null : Embedded.over(database, flags);
+          Client client = (other == null ? one : other).client()) {
+        var _ = client.kv().put(Requests.put("relayed", "1").setLease(lease).build());
+        await().until(() -> Scrape.of(one.port()).value("rowan_follow_recopying") == 0);
+
+        var stored = Requests.all().setSerializable(true).build();
+        await()
+            .untilAsserted(() ->
+                assertThat(client.kv().range(stored).getKvsList())
+                    .isEqualTo(direct.kv().range(stored).getKvsList()));
+        String at = "--endpoints=" + Members.url(one.port());
+        assertThat(Embedded.output("show", "deleted", "--at=5", at)).contains("old");
+        assertTakesOver(etcd, other == null ? one : other, one);
       }
     }
   }

@@ -3,14 +3,13 @@ package dev.rowan.store.commit;
 import static java.util.stream.Collectors.groupingBy;
 
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.request.LinearizableRead;
-import dev.rowan.telemetry.tracing.CallTrace;
+import dev.rowan.store.request.WaitingRead;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,8 +56,8 @@ public final class ReadGate implements AutoCloseable {
   private final Thread thread;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition arrived = lock.newCondition();
-  private List<Waiting> waiting = new ArrayList<>();
-  private List<Waiting> serving = List.of();
+  private List<WaitingRead> waiting = new ArrayList<>();
+  private List<WaitingRead> serving = List.of();
   private int wanted = 1;
   private volatile boolean stopping;
 
@@ -75,43 +74,6 @@ public final class ReadGate implements AutoCloseable {
     this.thread = host.named("rowan-reads", this::run);
   }
 
-  private static final class Waiting extends TimedCall {
-    private final LinearizableRead read;
-    private final Executor home;
-
-    Waiting(LinearizableRead read, Executor home, long deadlineNanos) {
-      super(deadlineNanos, CallTrace.current());
-      this.read = read;
-      this.home = home;
-      trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
-    }
-
-    /** Runs the read, unless the timer has rejected it. */
-    void run() {
-      if (claim()) {
-        trace().within(this::runClaimed);
-      }
-    }
-
-    private void runClaimed() {
-      try {
-        read.run();
-      } catch (RuntimeException e) {
-        log.atError().setCause(e).log("a read failed");
-        answerError(EtcdError.INTERNAL.exception());
-      }
-    }
-
-    @Override
-    protected void answerError(EtcdException error) {
-      try {
-        read.reject(error);
-      } catch (RuntimeException e) {
-        log.atDebug().setCause(e).log("a caller was gone before its answer");
-      }
-    }
-  }
-
   public void start() {
     thread.start();
   }
@@ -119,13 +81,13 @@ public final class ReadGate implements AutoCloseable {
   /** Runs a read when it is linearizable. */
   public void whenCurrent(LinearizableRead read) {
 
-    Waiting waiting = new Waiting(read, home.get(), System.nanoTime() + timeoutNanos);
+    WaitingRead waiting = new WaitingRead(read, home.get(), System.nanoTime() + timeoutNanos);
     if (!admit(waiting)) {
       waiting.fail(EtcdError.STOPPED.exception());
     }
   }
 
-  private boolean admit(Waiting read) {
+  private boolean admit(WaitingRead read) {
     lock.lock();
     try {
       if (!stopping) {
@@ -140,10 +102,10 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  private List<Waiting> all() {
+  private List<WaitingRead> all() {
     lock.lock();
     try {
-      List<Waiting> all = new ArrayList<>(serving);
+      List<WaitingRead> all = new ArrayList<>(serving);
       all.addAll(waiting);
       return all;
     } finally {
@@ -171,10 +133,10 @@ public final class ReadGate implements AutoCloseable {
   }
 
   /** Takes the reads that wait, at least one. */
-  private List<Waiting> next() throws InterruptedException {
+  private List<WaitingRead> next() throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      waiting.removeIf(Waiting::claimed);
+      waiting.removeIf(WaitingRead::claimed);
       int shared = serving.size();
       serving = List.of();
       wanted = 1;
@@ -205,7 +167,7 @@ public final class ReadGate implements AutoCloseable {
     failAll(all(), EtcdError.STOPPED);
   }
 
-  private void serve(List<Waiting> reads) throws InterruptedException {
+  private void serve(List<WaitingRead> reads) throws InterruptedException {
     try {
       awaitPosition(sequencer.positionToReach());
       sequencer.reads().over();
@@ -218,10 +180,10 @@ public final class ReadGate implements AutoCloseable {
       retryLater(reads);
       return;
     }
-    reads.stream().collect(groupingBy(w -> w.home)).forEach(this::runOnLoop);
+    reads.stream().collect(groupingBy(WaitingRead::home)).forEach(this::runOnLoop);
   }
 
-  private void runOnLoop(Executor home, List<Waiting> reads) {
+  private void runOnLoop(Executor home, List<WaitingRead> reads) {
     try {
       home.execute(() -> runAll(reads));
     } catch (RejectedExecutionException e) {
@@ -229,9 +191,9 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  private void runAll(List<Waiting> reads) {
+  private void runAll(List<WaitingRead> reads) {
     try {
-      reads.forEach(Waiting::run);
+      reads.forEach(WaitingRead::run);
     } catch (Error e) {
       failAll(reads, EtcdError.INTERNAL);
       fatal.accept(e);
@@ -239,16 +201,16 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  private static void failAll(List<Waiting> reads, EtcdError error) {
+  private static void failAll(List<WaitingRead> reads, EtcdError error) {
     reads.forEach(read -> read.fail(error.exception()));
   }
 
-  private void retryLater(List<Waiting> reads) throws InterruptedException {
+  private void retryLater(List<WaitingRead> reads) throws InterruptedException {
     putBack(reads);
     TimeUnit.MILLISECONDS.sleep(RETRY_AFTER.toMillis());
   }
 
-  private void putBack(List<Waiting> reads) {
+  private void putBack(List<WaitingRead> reads) {
     lock.lock();
     try {
       waiting.addAll(0, reads);

@@ -68,6 +68,6 @@ public final class FollowRows {
 
   /** Whether the source serves the reads, because it was compacted past the copy. */
   public static boolean isOvertaken(Ownership ownership) {
-    return ownership.getOvertakenAt() != 0;
+    return follows(ownership) && ownership.getOvertakenAt() != 0;
   }
 }

@@ -83,7 +83,8 @@ function follow(state) {
     follows && h('dl', {class: 'figures'},
       figure('Behind by', `${seconds.toFixed(1)} s`),
       figure('Revisions behind', number(state.lag_revisions ?? 0))),
-    seconds > LAG_SECONDS_MAX && notice('bad', h('strong', {}, 'The copy has not caught up with its source.'), ' The server’s log has the error.'),
+    state.recopying && notice('bad', h('strong', {}, 'The source is being copied again.'), ' It was compacted past the copy. This page shows the old copy.'),
+    seconds > LAG_SECONDS_MAX && !state.recopying && notice('bad', h('strong', {}, 'The copy has not caught up with its source.'), ' The server’s log has the error.'),
     state.phase === 'FROZEN' && notice('bad', h('strong', {}, 'The store is frozen.'), ' Writes wait for rowan switch --follow or --force.'),
     state.source_changed && notice('bad', h('strong', {}, 'The source takes writes after the switch.'), ' Stop it.'));
 }

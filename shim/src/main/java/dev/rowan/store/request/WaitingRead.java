@@ -1,0 +1,54 @@
+package dev.rowan.store.request;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.store.host.TimedCall;
+import dev.rowan.telemetry.tracing.CallTrace;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A {@link LinearizableRead} that waits, and is either run or rejected. Any thread. */
+public final class WaitingRead extends TimedCall {
+  private static final Logger log = LoggerFactory.getLogger(WaitingRead.class);
+
+  private final LinearizableRead read;
+  private final Executor home;
+
+  public WaitingRead(LinearizableRead read, Executor home, long deadlineNanos) {
+    super(deadlineNanos, CallTrace.current());
+    this.read = read;
+    this.home = home;
+    trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
+  }
+
+  /** The event loop that the read came from, and on which it must run. */
+  public Executor home() {
+    return home;
+  }
+
+  /** Runs the read, unless the timer has rejected it. */
+  public void run() {
+    if (claim()) {
+      trace().within(this::runClaimed);
+    }
+  }
+
+  private void runClaimed() {
+    try {
+      read.run();
+    } catch (RuntimeException e) {
+      log.atError().setCause(e).log("a read failed");
+      answerError(EtcdError.INTERNAL.exception());
+    }
+  }
+
+  @Override
+  protected void answerError(EtcdException error) {
+    try {
+      read.reject(error);
+    } catch (RuntimeException e) {
+      log.atDebug().setCause(e).log("a caller was gone before its answer");
+    }
+  }
+}
