@@ -437,7 +437,7 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("RemoteConsole")
         .and()
-        .haveNameNotMatching("dev\\.rowan\\.follow\\.(Loop|Switch|DirectWrites)")
+        .haveNameNotMatching("dev\\.rowan\\.follow\\.\\w+\\.(Loop|EventCopier|Switch|DirectWrites)")
         .should()
         .callMethodWhere(
             describe(

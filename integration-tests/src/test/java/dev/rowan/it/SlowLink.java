@@ -43,13 +43,16 @@ public final class SlowLink implements AutoCloseable {
   }
 
   private static void start(Work work) {
-    Thread.ofPlatform().daemon().name("slow-link").start(() -> {
-      try {
-        work.run();
-      } catch (IOException | InterruptedException e) {
-        // One side has closed.
-      }
-    });
+    Thread.ofPlatform()
+        .daemon()
+        .name("slow-link")
+        .start(() -> {
+          try {
+            work.run();
+          } catch (IOException | InterruptedException e) {
+            // One side has closed.
+          }
+        });
   }
 
   private void serve(Socket client) throws IOException, InterruptedException {
@@ -77,7 +80,8 @@ public final class SlowLink implements AutoCloseable {
     try {
       InputStream in = from.getInputStream();
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        packets.add(new Packet(ByteString.copyFrom(buffer, 0, read), System.nanoTime() + delayNanos));
+        packets.add(
+            new Packet(ByteString.copyFrom(buffer, 0, read), System.nanoTime() + delayNanos));
       }
     } finally {
       packets.add(new Packet(ByteString.EMPTY, 0));

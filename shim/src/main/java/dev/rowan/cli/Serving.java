@@ -2,7 +2,7 @@ package dev.rowan.cli;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
-import dev.rowan.follow.SourceLost;
+import dev.rowan.follow.source.SourceLost;
 import dev.rowan.quorum.MemberFailure;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.Flags;

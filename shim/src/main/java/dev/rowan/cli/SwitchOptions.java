@@ -1,6 +1,6 @@
 package dev.rowan.cli;
 
-import dev.rowan.follow.TakeoverService;
+import dev.rowan.follow.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.server.config.Arguments;

@@ -6,6 +6,24 @@ import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.copy.CopyCheck;
+import dev.rowan.follow.copy.EventCopier;
+import dev.rowan.follow.copy.FirstCopy;
+import dev.rowan.follow.copy.Lag;
+import dev.rowan.follow.copy.LocalCopy;
+import dev.rowan.follow.copy.Loop;
+import dev.rowan.follow.copy.Recopy;
+import dev.rowan.follow.copy.SourceKeeper;
+import dev.rowan.follow.copy.SourcePoller;
+import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.FollowConfig;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.takeover.DirectWrites;
+import dev.rowan.follow.takeover.FormerSource;
+import dev.rowan.follow.takeover.OwnershipKeeper;
+import dev.rowan.follow.takeover.RelayedWrites;
+import dev.rowan.follow.takeover.Switch;
+import dev.rowan.follow.takeover.TakeoverService;
 import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.rowanpb.FollowState;
@@ -96,7 +114,8 @@ public final class Follower implements Upstream, AutoCloseable {
         .addKeyValue("phase", ownership.getPhase())
         .addKeyValue("urls", source.urls(ownership).all())
         .log("the store's ownership decides whether this server follows, and which URLs");
-    return new Follower(store, source, first, folder(endpoint), timing, host);
+    return new Follower(
+        store, source, first, TempFile.existing(endpoint.spoolFolder()), timing, host);
   }
 
   Follower(Store store, Source source, FirstCopy first, Path folder, Timing timing, Host host) {
@@ -131,11 +150,6 @@ public final class Follower implements Upstream, AutoCloseable {
         new CopyCheck(copy, source, timing, first.comparison())::step);
     register(host.metrics().register());
     store.replica().follow(this);
-  }
-
-  /** The folder for events that wait. */
-  static Path folder(Endpoint endpoint) {
-    return TempFile.existing(endpoint.spoolFolder());
   }
 
   private void register(Registrar register) {

@@ -1,9 +1,9 @@
 package dev.rowan.server;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.follow.FirstCopy;
-import dev.rowan.follow.FollowConfig;
 import dev.rowan.follow.Follower;
+import dev.rowan.follow.copy.FirstCopy;
+import dev.rowan.follow.source.FollowConfig;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;

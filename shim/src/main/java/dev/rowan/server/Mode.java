@@ -2,7 +2,7 @@ package dev.rowan.server;
 
 import dev.rowan.api.access.SurvivorGate;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.follow.TakeoverService;
+import dev.rowan.follow.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;

@@ -17,7 +17,7 @@ import dev.rowan.backup.continuous.MissingBackup;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.follow.FollowConfig;
+import dev.rowan.follow.source.FollowConfig;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;

@@ -10,6 +10,7 @@ import dev.rowan.base.etcd.Replies;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
+import dev.rowan.follow.source.Member;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;

@@ -2,6 +2,7 @@ package dev.rowan.follow;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.follow.source.Member;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;

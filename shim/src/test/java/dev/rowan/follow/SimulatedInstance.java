@@ -8,6 +8,8 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.follow.copy.FirstCopy;
+import dev.rowan.follow.source.Source;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.host.Host;

@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.SourceWatch;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;

@@ -3,6 +3,7 @@ package dev.rowan.follow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.follow.source.SourceWatch;
 import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.mvccpb.Event.EventType;
 import dev.rowan.proto.mvccpb.KeyValue;

@@ -9,6 +9,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
+import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
@@ -29,7 +30,6 @@ import dev.rowan.proto.etcdserverpb.MemberAddRequest;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
-import dev.rowan.it.Members;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -65,7 +65,8 @@ import org.junit.jupiter.api.Timeout;
 @Suite.Follow
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class MaintainedSourceIT {
-  private static final Duration TIME = Duration.ofMinutes(Long.getLong("rowan.maintenance.minutes", 0));
+  private static final Duration TIME =
+      Duration.ofMinutes(Long.getLong("rowan.maintenance.minutes", 0));
   private static final Duration ROUND_TRIP = Duration.ofMillis(40);
   private static final int WRITERS = 10;
   private static final int WRITES_BETWEEN_JOBS = 1000;
@@ -99,19 +100,25 @@ final class MaintainedSourceIT {
     }
   }
 
-  private void startMember(String name, int peerPort, String cluster, String state) throws IOException {
+  private void startMember(String name, int peerPort, String cluster, String state)
+      throws IOException {
     int port = Ports.free();
     var link = new SlowLink(port, ROUND_TRIP);
     String peerUrl = Members.url(peerPort);
     String[] flags = {
       "--advertise-client-urls=" + Members.url(link.port()), "--initial-cluster-state=" + state
     };
-    members.add(new Member(name, peerUrl, Etcd.member(name, port, peerPort, cluster, peerUrl, flags), link));
+    members.add(
+        new Member(
+            name, peerUrl, Etcd.member(name, port, peerPort, cluster, peerUrl, flags), link));
   }
 
   private void startCluster() throws IOException {
     List<Integer> peers = Stream.generate(Ports::free).limit(3).toList();
-    String cluster = peers.stream().map(port -> "m" + port + "=" + Members.url(port)).collect(Collectors.joining(","));
+    String cluster =
+        peers.stream()
+            .map(port -> "m" + port + "=" + Members.url(port))
+            .collect(Collectors.joining(","));
     for (int peer : peers) {
       startMember("m" + peer, peer, cluster, "new");
     }
@@ -121,20 +128,22 @@ final class MaintainedSourceIT {
   @Test
   void followerOutlastsMaintenanceAndNoLeaseExpires() throws Exception {
     startCluster();
-    try (Server rowan = Rowan.overSqlite("--follow=" + Members.url(members.getFirst().link.port()));
+    try (Server rowan =
+            Rowan.overSqlite("--follow=" + Members.url(members.getFirst().link.port()));
         KubeApiserver apiserver = KubeApiserver.start(rowan);
         KubernetesApi api = KubernetesApi.connect(apiserver);
         Client client = rowan.client();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         ScheduledExecutorService renewer = Executors.newSingleThreadScheduledExecutor()) {
       var holder = new LeaseHolder(client);
-      var _ = renewer.scheduleWithFixedDelay(holder::renewAll, 0, LEASE_SECONDS / 3, TimeUnit.SECONDS);
+      var _ =
+          renewer.scheduleWithFixedDelay(holder::renewAll, 0, LEASE_SECONDS / 3, TimeUnit.SECONDS);
       holder.grantAll();
       int jobs = 0;
       try {
         for (int writer : IntStream.range(0, WRITERS).toArray()) {
-var _ = threads.submit(() -> write(api, writer));
-}
+          var _ = threads.submit(() -> write(api, writer));
+        }
         long end = System.nanoTime() + TIME.toNanos();
         do {
           awaitWrites();
@@ -148,12 +157,19 @@ var _ = threads.submit(() -> write(api, writer));
       long expired = holder.expired();
       System.out.printf(
           "maintenance: jobs=%d writes=%d failed=%d longestMillis=%d expiredLeases=%d newCopies=%.0f %s%n",
-          jobs, acknowledged.get(), failures.size(), longestNanos.get() / 1_000_000, expired,
-          Scrape.of(rowan.port()).value("rowan_follow_recopies_total"), Set.copyOf(failures));
+          jobs,
+          acknowledged.get(),
+          failures.size(),
+          longestNanos.get() / 1_000_000,
+          expired,
+          Scrape.of(rowan.port()).value("rowan_follow_recopies_total"),
+          Set.copyOf(failures));
       assertThat(expired).isZero();
       // Only writes on their way to a member that is removed, or to its leader, may fail.
       assertThat(failures).hasSizeLessThanOrEqualTo(jobs * WRITERS);
-      assertThat(Embedded.output("switch", "--check", "--observe=0s", "--endpoints=" + Members.url(rowan.port())))
+      assertThat(
+              Embedded.output(
+                  "switch", "--check", "--observe=0s", "--endpoints=" + Members.url(rowan.port())))
           .contains("ready for rowan switch");
     }
   }
@@ -165,11 +181,16 @@ var _ = threads.submit(() -> write(api, writer));
 
   private boolean write(KubernetesApi api, int writer) throws IOException, InterruptedException {
     String body = "{\"metadata\": {\"name\": \"load-%d\"}, \"data\": {\"count\": \"%d\"}}";
-    var created = api.send("POST", ConfigMapLoad.PATH, "application/json", body.formatted(writer, 0));
+    var created =
+        api.send("POST", ConfigMapLoad.PATH, "application/json", body.formatted(writer, 0));
     for (int count = 1; !stopped.get() && created.statusCode() == 201; count++) {
       long began = System.nanoTime();
       HttpResponse<String> answer =
-          api.send("PUT", ConfigMapLoad.PATH + "/load-" + writer, "application/json", body.formatted(writer, count));
+          api.send(
+              "PUT",
+              ConfigMapLoad.PATH + "/load-" + writer,
+              "application/json",
+              body.formatted(writer, count));
       longestNanos.accumulate(System.nanoTime() - began);
       if (answer.statusCode() == 200) {
         acknowledged.incrementAndGet();
@@ -190,16 +211,26 @@ var _ = threads.submit(() -> write(api, writer));
         }
         var _ = etcd.kv().txn(txn.build());
       }
-      var all = DeleteRangeRequest.newBuilder().setKey(Requests.bytes("/reports/")).setRangeEnd(Requests.bytes("/reports0"));
+      var all =
+          DeleteRangeRequest.newBuilder()
+              .setKey(Requests.bytes("/reports/"))
+              .setRangeEnd(Requests.bytes("/reports0"));
       long head = etcd.kv().deleteRange(all.build()).getHeader().getRevision();
-      var _ = etcd.kv().compact(CompactionRequest.newBuilder().setRevision(head).setPhysical(true).build());
+      var _ =
+          etcd.kv()
+              .compact(CompactionRequest.newBuilder().setRevision(head).setPhysical(true).build());
       for (Member member : members) {
         try (Client each = member.server.client()) {
           var _ = each.maintenance().defragment(DefragmentRequest.getDefaultInstance());
         }
       }
-      for (AlarmMember alarm : etcd.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList()) {
-        var disarm = AlarmRequest.newBuilder().setAction(AlarmAction.DEACTIVATE).setAlarm(alarm.getAlarm()).setMemberID(alarm.getMemberID());
+      for (AlarmMember alarm :
+          etcd.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList()) {
+        var disarm =
+            AlarmRequest.newBuilder()
+                .setAction(AlarmAction.DEACTIVATE)
+                .setAlarm(alarm.getAlarm())
+                .setMemberID(alarm.getMemberID());
         var _ = etcd.maintenance().alarm(disarm.build());
       }
       replaceOldest(etcd);
@@ -212,23 +243,34 @@ var _ = threads.submit(() -> write(api, writer));
     await()
         .ignoreException(StatusRuntimeException.class)
         .until(() -> {
-          var list = etcd.cluster().memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
-          var listed = list.getMembersList().stream().filter(each -> each.getName().equals(oldest.name)).toList();
+          var list =
+              etcd.cluster()
+                  .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
+          var listed =
+              list.getMembersList().stream()
+                  .filter(each -> each.getName().equals(oldest.name))
+                  .toList();
           for (var each : listed) {
-var _ = etcd.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(each.getID()).build());
-}
+            var _ =
+                etcd.cluster()
+                    .memberRemove(MemberRemoveRequest.newBuilder().setID(each.getID()).build());
+          }
           return listed.isEmpty();
         });
     members.removeFirst().close();
     int peer = Ports.free();
     var add = MemberAddRequest.newBuilder().addPeerURLs(Members.url(peer)).build();
-    await().ignoreException(StatusRuntimeException.class).until(() -> etcd.cluster().memberAdd(add).hasMember());
+    await()
+        .ignoreException(StatusRuntimeException.class)
+        .until(() -> etcd.cluster().memberAdd(add).hasMember());
     String others = members.stream().map(Member::clusterEntry).collect(Collectors.joining(","));
     startMember("m" + peer, peer, others + ",m" + peer + "=" + Members.url(peer), "existing");
     members.getLast().server.process().awaitReady();
   }
 
-  /** Renews all its leases on one stream, and opens another if that fails, as etcd's client does. */
+  /**
+   * Renews all its leases on one stream, and opens another if that fails, as etcd's client does.
+   */
   private static final class LeaseHolder {
     private final Client client;
     private final Queue<Long> leases = new ConcurrentLinkedQueue<>();
@@ -240,13 +282,16 @@ var _ = etcd.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(each.
 
     void grantAll() {
       var request = LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build();
-      IntStream.range(0, LEASES).forEach(_ -> leases.add(client.lease().leaseGrant(request).getID()));
+      IntStream.range(0, LEASES)
+          .forEach(_ -> leases.add(client.lease().leaseGrant(request).getID()));
     }
 
     void renewAll() {
       StreamObserver<LeaseKeepAliveRequest> open = stream;
       if (open == null) {
-        open = LeaseGrpc.newStub(client.lease().getChannel()).leaseKeepAlive(Replies.of(_ -> {}, _ -> stream = null));
+        open =
+            LeaseGrpc.newStub(client.lease().getChannel())
+                .leaseKeepAlive(Replies.of(_ -> {}, _ -> stream = null));
         stream = open;
       }
       for (long id : leases) {
@@ -256,7 +301,11 @@ var _ = etcd.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(each.
 
     long expired() {
       Set<Long> alive =
-          client.lease().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList().stream()
+          client
+              .lease()
+              .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+              .getLeasesList()
+              .stream()
               .map(LeaseStatus::getID)
               .collect(Collectors.toSet());
       return leases.stream().filter(id -> !alive.contains(id)).count();

@@ -30,7 +30,8 @@ final class DistantRenewalsIT {
     try (Server granting = Rowan.over(near);
         Client client = granting.client()) {
       for (long id = 1; id <= LEASES; id++) {
-        var _ = client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+        var _ =
+            client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
       }
     }
     try (var link = new SlowLink(postgres.port(), Duration.ofMillis(40));

@@ -1,6 +1,6 @@
 package dev.rowan.server.config;
 
-import dev.rowan.follow.FollowConfig;
+import dev.rowan.follow.source.FollowConfig;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

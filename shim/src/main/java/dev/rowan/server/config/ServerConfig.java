@@ -3,7 +3,7 @@ package dev.rowan.server.config;
 import dev.rowan.api.access.JwtKey;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.follow.FollowConfig;
+import dev.rowan.follow.source.FollowConfig;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;

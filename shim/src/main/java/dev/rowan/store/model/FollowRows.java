@@ -3,6 +3,8 @@ package dev.rowan.store.model;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.rowanpb.CopyGap;
 import dev.rowan.proto.rowanpb.CopyGaps;
 import dev.rowan.proto.rowanpb.Ownership;
@@ -69,5 +71,11 @@ public final class FollowRows {
   /** Whether the source serves the reads, because it was compacted past the copy. */
   public static boolean isOvertaken(Ownership ownership) {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
+  }
+
+  /** Whether an alarm of the source is the fence of a switch that can no longer succeed. */
+  public static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
+    return alarm.getAlarm() == AlarmType.CORRUPT
+        && ownership.getAbandonedList().contains(alarm.getMemberID());
   }
 }

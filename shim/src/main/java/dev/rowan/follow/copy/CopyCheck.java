@@ -1,0 +1,75 @@
+package dev.rowan.follow.copy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceLost;
+import dev.rowan.proto.rowanpb.CopyGap;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.model.FollowRows;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a new copy with the source, unless that was done while it was made. Its process may have
+ * exited before the comparison, or because of it. {@link #step} runs on the thread {@code
+ * rowan-follow-check}.
+ */
+public final class CopyCheck {
+  /** The note that the last copy was compared with the source. */
+  private static final ByteString VERIFIED = ByteString.copyFromUtf8("verified");
+
+  /** The row that a new copy stores. */
+  static final MetaRow UNVERIFIED = new MetaRow(FollowRows.BUCKET, VERIFIED, null);
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Timing timing;
+
+  /** The result of the first copy's own comparison; null if there was none. */
+  private final @Nullable String firstResult;
+
+  /** The gaps at the last attempt. A comparison reads the whole source, so it is tried once. */
+  private @Nullable List<CopyGap> attempted;
+
+  public CopyCheck(LocalCopy copy, Source source, Timing timing, @Nullable String firstResult) {
+    this.copy = copy;
+    this.source = source;
+    this.timing = timing;
+    this.firstResult = firstResult;
+  }
+
+  public Duration step() throws InterruptedException {
+    Ownership ownership = copy.ownership();
+    Map<ByteString, ByteString> rows = copy.store.replica().rows();
+    List<CopyGap> gaps = FollowRows.gaps(rows.get(FollowRows.GAPS));
+    boolean copied = ownership.getTakeovers() == 0 || !gaps.isEmpty();
+    if (!FollowRows.follows(ownership)
+        || ownership.getIncomplete()
+        || !copied
+        || rows.containsKey(VERIFIED)
+        || gaps.equals(attempted)) {
+      return timing.compare();
+    }
+    Member member = source.ready(ownership);
+    if (member == null) {
+      return timing.retry();
+    }
+    attempted = gaps;
+    try {
+      String result =
+          firstResult != null && gaps.isEmpty() ? firstResult : Comparison.of(copy, member);
+      copy.note(VERIFIED, ByteString.copyFromUtf8(result));
+    } catch (CommandException e) {
+      if (Calls.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
+        throw new SourceLost(String.valueOf(e.getMessage()));
+      }
+    }
+    return timing.compare();
+  }
+}

@@ -1,0 +1,240 @@
+package dev.rowan.follow.copy;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.CommandException.Unverified;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.backup.transfer.Imported;
+import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.follow.source.FollowConfig;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceWatch;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.StoreConfig;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.support.Throttle;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fills an empty store from the source's snapshot. A watch of the same member begins before the
+ * snapshot and keeps the later events, because a compaction could overtake a long import. Used by
+ * the thread that starts the server.
+ */
+public final class FirstCopy implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(FirstCopy.class);
+
+  /** Time between two log lines about the progress, or about a source that doesn't answer. */
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
+
+  private final List<URI> urls;
+  private final Source.Connector connector;
+  private final Duration answerMax;
+  private final StoreConfig store;
+  private final CompletableFuture<Void> stopAsked;
+  private final Throttle logged = new Throttle(LOG_INTERVAL);
+  private volatile double done = 1;
+  private @Nullable SourceWatch watch;
+  private @Nullable String comparison;
+
+  /**
+   * Prepares a copy.
+   *
+   * @param stopAsked aborts the copy
+   */
+  public FirstCopy(FollowConfig config, StoreConfig store, CompletableFuture<Void> stopAsked) {
+    this(config.urls(), config::connect, store, stopAsked);
+  }
+
+  public FirstCopy(
+      List<URI> urls,
+      Source.Connector connector,
+      StoreConfig store,
+      CompletableFuture<Void> stopAsked) {
+    this.urls = urls;
+    this.connector = connector;
+    this.answerMax = Timing.of(Duration.ZERO).answerMax();
+    this.store = store;
+    this.stopAsked = stopAsked;
+  }
+
+  /** The part of the copy that is done, from 0 to 1. Any thread. */
+  public double done() {
+    return done;
+  }
+
+  /**
+   * Copies the source, unless another instance is first.
+   *
+   * @return false if no member answers; the caller tries again
+   * @throws StartException for a source that Rowan can't follow, or if the copy fails
+   */
+  public boolean attempt(Endpoint target) throws LogException, StartException {
+    done = 0;
+    List<Member> members = new ArrayList<>();
+    try {
+      for (URI url : urls) {
+        members.add(new Member(connector.connect(url), Member.ANY_CLUSTER, answerMax));
+      }
+      Map<Member, StatusResponse> answering = answering(members);
+      if (answering.isEmpty()) {
+        return false;
+      }
+      Map.Entry<Member, StatusResponse> first = answering.entrySet().iterator().next();
+      copy(first.getKey(), first.getValue(), target);
+      done = 1;
+      return true;
+    } catch (StatusRuntimeException e) {
+      log.atWarn().addKeyValue("error", Member.describe(e)).log("a check of the source failed");
+      return false;
+    } catch (CommandException e) {
+      throw new StartException("--follow: " + e.getMessage(), e);
+    } finally {
+      members.forEach(member -> member.closeWhenIdle());
+    }
+  }
+
+  /** Checks the members that answer. */
+  private Map<Member, StatusResponse> answering(List<Member> members) throws CommandException {
+    Map<Member, StatusResponse> answering = new LinkedHashMap<>();
+    List<String> errors = new ArrayList<>();
+    for (Member member : members) {
+      try {
+        StatusResponse status = SourceChecks.checkServable(member, store.quota());
+        SourceChecks.checkAlarms(member, Ownership.getDefaultInstance());
+        answering.put(member, status);
+      } catch (StatusRuntimeException e) {
+        errors.add(member + ": " + Member.describe(e));
+      }
+    }
+    if (answering.values().stream().map(s -> s.getHeader().getClusterId()).distinct().count() > 1) {
+      throw new CommandException(answering.keySet() + " are members of different clusters");
+    }
+    if (!errors.isEmpty() && (logged.passes() || !answering.isEmpty())) {
+      log.atWarn()
+          .addKeyValue("errors", errors)
+          .log("members of the source don't answer. Check --follow and its flags for TLS");
+    }
+    return answering;
+  }
+
+  private void copy(Member member, StatusResponse status, Endpoint target)
+      throws CommandException, LogException {
+    try (RevisionLog empty = target.open(false)) {
+      if (!empty.head().isFresh()) {
+        return;
+      }
+      SourceChecks.checkSpace(status, target);
+      empty.markFollower(true);
+    }
+    Stream.of(
+            SourceChecks.largerRequests(member, store.limits()),
+            SourceChecks.longerTransactions(member, store.limits()))
+        .filter(Objects::nonNull)
+        .forEach(problem ->
+            log.atWarn().addKeyValue("problem", problem).log("the source has higher limits"));
+    ResponseHeader header = status.getHeader();
+    Ownership ownership =
+        Ownership.newBuilder()
+            .setPhase(Ownership.Phase.FOLLOWING)
+            .setSourceClusterId(header.getClusterId())
+            .addAllMembers(member.members())
+            .build();
+    log.atInfo().addKeyValue("url", member).log("copying the source");
+    close();
+    watch =
+        SourceWatch.open(member, header.getRevision() + 1, TempFile.existing(target.spoolFolder()));
+    var copying = new CompletableFuture<Void>();
+    var _ = CompletableFuture.anyOf(stopAsked, copying).thenRun(() -> abortIfAsked(member));
+    try {
+      Imported imported =
+          LiveImport.follow(member.etcd, target, FollowRows.row(ownership), this::progress);
+      log.atInfo()
+          .addKeyValue("revision", imported.report().head().revision())
+          .addKeyValue("check", imported.note())
+          .log("copied the source");
+      comparison = imported.isVerified() ? imported.note() : null;
+      if (imported.report().head().revision() < header.getRevision()) {
+        close(); // behind a load balancer, the snapshot may come from a member that lags
+      }
+    } catch (CancellationException e) {
+      throw new CommandException("asked to stop during the first copy", e);
+    } catch (CommandException e) {
+      close();
+      if (!isOvertaken(target, e)) {
+        throw e;
+      }
+      log.atInfo().addKeyValue("error", e.getMessage()).log("another instance serves the copy");
+    } finally {
+      copying.complete(null);
+    }
+  }
+
+  private void abortIfAsked(Member member) {
+    if (stopAsked.isDone()) {
+      member.close();
+    }
+  }
+
+  /**
+   * Whether a copy failed because of another instance. That one has committed its own copy first,
+   * or has appended to this one while it was verified.
+   */
+  private static boolean isOvertaken(Endpoint target, CommandException failure)
+      throws LogException {
+    try (RevisionLog opened = target.open(false)) {
+      boolean uncommitted =
+          failure.getCause() instanceof LogException && !(failure instanceof Unverified);
+      return opened.head().position() > (uncommitted ? Head.FRESH_POSITION : Head.FILLED_POSITION);
+    }
+  }
+
+  private void progress(long part, long all) {
+    if (stopAsked.isDone()) {
+      throw new CancellationException();
+    }
+    done = all <= 0 ? 0 : Math.min(1, (double) part / all);
+    if (logged.passes()) {
+      log.atInfo().addKeyValue("percent", (int) (100 * done)).log("the first copy goes on");
+    }
+  }
+
+  /** How the source has confirmed the copy; null if it hasn't, or this process made no copy. */
+  public @Nullable String comparison() {
+    return comparison;
+  }
+
+  /** Hands over the watch that ran during the copy; null if this process made no copy. */
+  public @Nullable SourceWatch takeWatch() {
+    SourceWatch taken = watch;
+    watch = null;
+    return taken;
+  }
+
+  @Override
+  public void close() {
+    SourceWatch open = takeWatch();
+    if (open != null) {
+      open.close();
+    }
+  }
+}

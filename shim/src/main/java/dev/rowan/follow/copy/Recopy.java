@@ -1,0 +1,209 @@
+package dev.rowan.follow.copy;
+
+import com.google.common.collect.Comparators;
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.SnapshotDelta;
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceLost;
+import dev.rowan.follow.source.SourceWatch;
+import dev.rowan.proto.rowanpb.CopyGap;
+import dev.rowan.proto.rowanpb.CopyGaps;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.StoreView;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings a copy up to date after the source was compacted past it. It adds the difference to a new
+ * snapshot in one transaction, so the copy always has a state that the source once had. Runs on the
+ * thread of the {@link EventCopier}.
+ */
+public final class Recopy {
+  private static final Logger log = LoggerFactory.getLogger(Recopy.class);
+
+  /** Longest pause after a failure, in comparisons of the leases: five minutes. */
+  private static final int PAUSE_COMPARES_MAX = 30;
+
+  /** An instance that doesn't lead leaves the work to the leader for so many comparisons. */
+  private static final int LEADER_COMPARES = 6;
+
+  /** Attempts with one snapshot. Each batch of another instance spoils one. */
+  private static final int WRITES_MAX = 5;
+
+  /** Gaps that are told apart. Older ones are merged. */
+  private static final int GAPS_MAX = 100;
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Timing timing;
+  private final Path directory;
+  private final AtomicLong finished = new AtomicLong();
+
+  /** The compaction that was last seen, and when. */
+  private long overtakenAt;
+
+  private long noticedNanos;
+  private long dueNanos;
+  private Duration pause = Duration.ZERO;
+
+  /**
+   * Prepares for new copies.
+   *
+   * @param directory for snapshots, and for events that wait
+   */
+  public Recopy(LocalCopy copy, Source source, Timing timing, Path directory) {
+    this.copy = copy;
+    this.source = source;
+    this.timing = timing;
+    this.directory = directory;
+  }
+
+  Path directory() {
+    return directory;
+  }
+
+  /** How many copies this process has made. Any thread. */
+  public long finished() {
+    return finished.get();
+  }
+
+  /**
+   * Copies the source if that is due. Blocks.
+   *
+   * @return a watch with the events since the snapshot; null if there is none
+   */
+  @Nullable SourceWatch attempt(Ownership ownership) throws InterruptedException {
+    Member inUse = source.ready(ownership);
+    if (!isDue(ownership) || inUse == null) {
+      return null;
+    }
+    Member member = source.connectAgain(inUse, ownership);
+    try {
+      return copyFrom(member);
+    } catch (IOException | CommandException | LogException e) {
+      Duration longest = timing.compare().multipliedBy(PAUSE_COMPARES_MAX);
+      pause = Comparators.min(longest, pause.multipliedBy(2).plus(timing.poll()));
+      dueNanos = System.nanoTime() + pause.toNanos();
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      log.atError()
+          .addKeyValue("error", e.getMessage())
+          .addKeyValue("pauseSeconds", pause.toSeconds())
+          .log("copying the source again failed; it is retried");
+      return null;
+    } catch (SnapshotDelta.Diverged e) {
+      throw new SourceLost(e.getMessage() + ". Was it restored from a backup?");
+    } finally {
+      member.closeWhenIdle();
+    }
+  }
+
+  private boolean isDue(Ownership ownership) {
+    long now = System.nanoTime();
+    if (overtakenAt != ownership.getOvertakenAt()) {
+      overtakenAt = ownership.getOvertakenAt();
+      noticedNanos = now;
+      dueNanos = now;
+      pause = Duration.ZERO;
+    }
+    return now - dueNanos >= 0
+        && (copy.store.leadership().leads()
+            || now - noticedNanos > LEADER_COMPARES * timing.compare().toNanos());
+  }
+
+  /** The watch begins before the snapshot, because another compaction could overtake the import. */
+  private @Nullable SourceWatch copyFrom(Member member)
+      throws IOException,
+          CommandException,
+          LogException,
+          SnapshotDelta.Diverged,
+          InterruptedException {
+    long bytes = member.status().getDbSize();
+    TempFile.checkSpace(directory, bytes);
+    long watchedAfter = member.revision();
+    SourceWatch watch = SourceWatch.open(member, watchedAfter + 1, directory);
+    SourceWatch kept = null;
+    try (TempFile snapshot = TempFile.open(directory, bytes)) {
+      log.atInfo()
+          .addKeyValue("url", member)
+          .addKeyValue("bytes", bytes)
+          .log("copying the source again");
+      if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED)) {
+        throw new CommandException(member + " denies a snapshot");
+      }
+      write(snapshot, "the snapshot of " + member);
+      // Behind a load balancer, the snapshot may come from a member that lags.
+      kept = copy.revision() >= watchedAfter ? watch : null;
+      return kept;
+    } finally {
+      if (kept == null) {
+        watch.close();
+      }
+    }
+  }
+
+  private void write(TempFile snapshot, String name)
+      throws IOException,
+          CommandException,
+          LogException,
+          SnapshotDelta.Diverged,
+          InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      Ownership now = Calls.await(copy.confirmed());
+      StoreView view = copy.store.view();
+      if (view.revision() >= now.getOvertakenAt()) {
+        return; // another instance was first
+      }
+      SnapshotDelta delta = SnapshotDelta.between(view, snapshot.channel(), name);
+      List<MetaRow> notes = List.of(gapsWith(delta), CopyCheck.UNVERIFIED);
+      try {
+        copy.store.replica().extend(view.revision(), filling -> delta.write(filling, notes));
+      } catch (LogException.Conflict e) {
+        if (attempt == WRITES_MAX) {
+          throw e;
+        }
+        continue;
+      }
+      finished.incrementAndGet();
+      log.atInfo()
+          .addKeyValue("gapAfterRevision", delta.afterRevision())
+          .addKeyValue("gapUntilRevision", delta.compactRevision())
+          .addKeyValue("revision", delta.revision())
+          .log("copied the source again");
+      return;
+    }
+  }
+
+  private MetaRow gapsWith(SnapshotDelta delta) {
+    List<CopyGap> gaps =
+        new ArrayList<>(FollowRows.gaps(copy.store.replica().rows().get(FollowRows.GAPS)));
+    gaps.add(
+        CopyGap.newBuilder()
+            .setAfterRevision(delta.afterRevision())
+            .setUntilRevision(delta.compactRevision())
+            .build());
+    if (gaps.size() > GAPS_MAX) {
+      long after = gaps.removeFirst().getAfterRevision();
+      gaps.set(0, gaps.getFirst().toBuilder().setAfterRevision(after).build());
+    }
+    ByteString content = CopyGaps.newBuilder().addAllGaps(gaps).build().toByteString();
+    return new MetaRow(FollowRows.BUCKET, FollowRows.GAPS, content);
+  }
+}

@@ -1,0 +1,210 @@
+package dev.rowan.follow.copy;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceLost;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.host.Deadlines;
+import dev.rowan.store.host.TimedCall;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.store.request.WaitingRead;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the source for its revisions: for linearizable reads, and at intervals. One question serves
+ * all reads that wait. The answers also choose the member in use, measure the lag, and reveal
+ * compactions. {@link #step} runs on the thread {@code rowan-follow-revision}.
+ */
+public final class SourcePoller {
+  private static final Logger log = LoggerFactory.getLogger(SourcePoller.class);
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final Timing timing;
+  private final Supplier<Executor> home;
+  private final Loop loop;
+  private final Queue<WaitingRead> waiting = new ConcurrentLinkedQueue<>();
+  private final Set<WaitingRead> unanswered = ConcurrentHashMap.newKeySet();
+
+  /** The source's compact revision, which the copy may not have reached. */
+  private long compactRevision = -1;
+
+  /** How long the last question took, with or without an answer. */
+  private long tookNanos;
+
+  private long takeovers;
+  private @Nullable Member announced;
+  private volatile boolean leaderless;
+
+  public SourcePoller(
+      LocalCopy copy, Source source, Lag lag, Timing timing, Supplier<Executor> home, Loop loop) {
+    this.copy = copy;
+    this.source = source;
+    this.lag = lag;
+    this.timing = timing;
+    this.home = home;
+    this.loop = loop;
+  }
+
+  /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
+  public void whenCurrent(LinearizableRead read) {
+    Ownership ownership = copy.ownership();
+    if (!FollowRows.follows(ownership) && copy.revision() >= ownership.getTakenRevision()) {
+      read.run();
+      return;
+    }
+    WaitingRead queued =
+        new WaitingRead(read, home.get(), System.nanoTime() + timing.requestMax().toNanos());
+    unanswered.add(queued);
+    waiting.add(queued);
+    loop.wake();
+  }
+
+  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
+  public long rejectLate(long nowNanos) {
+    unanswered.removeIf(WaitingRead::claimed);
+    return TimedCall.failLate(unanswered, nowNanos);
+  }
+
+  public Duration step() throws InterruptedException {
+    List<WaitingRead> reads = new ArrayList<>();
+    for (WaitingRead read = waiting.poll(); read != null; read = waiting.poll()) {
+      if (!read.claimed()) {
+        reads.add(read);
+      }
+    }
+    Ownership ownership = copy.ownership();
+    if (!FollowRows.follows(ownership)) {
+      lag.clear();
+      leaderless = false;
+      runAfter(copy.reach(ownership, ownership.getTakenRevision()), reads);
+      return timing.compare();
+    }
+    try {
+      runAfter(copy.reach(ownership, ask(ownership)), reads);
+      leaderless = false;
+      return timing.poll();
+    } catch (StatusRuntimeException e) {
+      waiting.addAll(reads);
+      leaderless = lag.unanswered().compareTo(timing.answerMax()) >= 0;
+      if (Member.needsLogin(e)) {
+        SourceKeeper.noteAuthentication(copy, ownership, true);
+      }
+      throw e;
+    }
+  }
+
+  /** Whether no member has answered for longer than an election takes. Any thread. */
+  public boolean isLeaderless() {
+    return leaderless;
+  }
+
+  /** The timer rejects the reads if the copy isn't there in time. */
+  private void runAfter(CompletableFuture<Void> reached, List<WaitingRead> reads) {
+    var _ =
+        reached.whenComplete((_, failure) -> {
+          if (failure == null) {
+            reads.forEach(this::runAtHome);
+          } else if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
+            reads.forEach(read -> read.fail(EtcdError.OWNER_CHANGED.exception()));
+          }
+        });
+  }
+
+  private void runAtHome(WaitingRead read) {
+    unanswered.remove(read);
+    try {
+      read.home().execute(read::run);
+    } catch (RejectedExecutionException e) {
+      read.fail(EtcdError.STOPPED.exception());
+    }
+  }
+
+  /** Asks the member in use. If that fails, it looks for another one. */
+  private Member.Position ask(Ownership ownership) throws InterruptedException {
+    lag.asked();
+    try {
+      Member inUse = source.ready(ownership);
+      if (inUse != null) {
+        try {
+          return askCandidate(ownership);
+        } catch (StatusRuntimeException e) {
+          if (Member.needsLogin(e)) {
+            throw e;
+          }
+          log.atInfo()
+              .addKeyValue("url", inUse)
+              .addKeyValue("error", Member.describe(e))
+              .log("a member of the source has failed");
+        }
+      }
+      return askCandidate(ownership);
+    } catch (SourceLost e) {
+      // After a takeover, the store's revisions are its own.
+      if (Calls.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
+        throw e;
+      }
+      throw EtcdError.OWNER_CHANGED.exception();
+    }
+  }
+
+  /** An overloaded source gets more time. Otherwise no member would ever count as serving. */
+  private Member.Position askCandidate(Ownership ownership) throws InterruptedException {
+    long answerNanos = timing.answerMax().toNanos();
+    Duration atMost =
+        Duration.ofNanos(
+            Math.max(answerNanos, Math.min(4 * tookNanos, timing.requestMax().toNanos())));
+    long began = System.nanoTime();
+    Member member = null;
+    try {
+      member = source.candidate(ownership, atMost);
+      return ask(member, atMost, ownership);
+    } catch (StatusRuntimeException | SourceLost e) {
+      if (member != null) {
+        source.failed(member);
+      }
+      throw e;
+    } finally {
+      tookNanos = System.nanoTime() - began;
+    }
+  }
+
+  private Member.Position ask(Member member, Duration atMost, Ownership ownership) {
+    if (takeovers != ownership.getTakeovers()) {
+      takeovers = ownership.getTakeovers();
+      compactRevision = -1;
+    }
+    long known = copy.revision();
+    Member.Position position =
+        member.within(atMost).position(Math.max(compactRevision, copy.compactRevision()));
+    if (position.revision() < known) {
+      throw member.wentBackwards(position.revision(), known);
+    }
+    compactRevision = position.compactRevision();
+    lag.answered(position.revision());
+    source.verified(member, ownership);
+    if (member != announced) {
+      announced = member;
+      log.atInfo().addKeyValue("url", member).log("following a member of the source");
+    }
+    return position;
+  }
+}

@@ -1,0 +1,33 @@
+package dev.rowan.follow.copy;
+
+import java.time.Duration;
+
+/**
+ * The intervals of a follower. No decision about ownership depends on them.
+ *
+ * @param poll between two questions for the source's revision and alarms
+ * @param retry before a failed step is tried again
+ * @param answerMax for the source's answer to a short question, before another member is tried
+ * @param switchMax until any instance abandons an unfinished switch
+ * @param compare between two comparisons of the leases, and two looks at a fenced source
+ * @param requestMax until a client's request fails
+ */
+public record Timing(
+    Duration poll,
+    Duration retry,
+    Duration answerMax,
+    Duration switchMax,
+    Duration compare,
+    Duration requestMax) {
+
+  /** A server's intervals. Writes that wait for an abandoned switch are still served in time. */
+  public static Timing of(Duration requestMax) {
+    return new Timing(
+        Duration.ofSeconds(1),
+        Duration.ofMillis(100),
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(10),
+        requestMax);
+  }
+}

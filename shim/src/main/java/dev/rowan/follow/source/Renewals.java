@@ -1,0 +1,196 @@
+package dev.rowan.follow.source;
+
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends renewals of leases to one member, without waiting for the earlier ones. Any thread; never
+ * blocks.
+ *
+ * <p>etcd answers a stream's renewals one by one, in order, and a member that doesn't lead forwards
+ * each of them. So the leases are spread over several long-lived streams.
+ *
+ * <p>etcd's gRPC proxy answers only a stream's first renewal of a lease at once. It answers the
+ * next one after up to a third of the time to live, and cancels a stream that is half closed. So
+ * until the member has shown that it is no proxy, each renewal has a stream of its own, which stays
+ * open until the answer.
+ */
+final class Renewals {
+  /** Streams to one member. Each carries 100 renewals a second if its leader is 10 ms away. */
+  private static final int STREAMS = 32;
+
+  private final Channel channel;
+
+  /** Guarded by this. */
+  private final @Nullable RenewalStream[] lasting = new RenewalStream[STREAMS];
+
+  private volatile boolean keepsOpen;
+  private volatile boolean closed;
+
+  Renewals(Channel channel) {
+    this.channel = channel;
+  }
+
+  /** Notes that the member is no proxy. */
+  void keepStreamsOpen() {
+    keepsOpen = true;
+  }
+
+  /**
+   * Sends a renewal.
+   *
+   * @param atMost for a stream of its own. A long-lived one ends with its connection
+   * @param reply must not block
+   */
+  void send(
+      LeaseKeepAliveRequest request,
+      Duration atMost,
+      StreamObserver<LeaseKeepAliveResponse> reply) {
+    if (!keepsOpen || !sendOnLasting(request, reply)) {
+      var own = new RenewalStream(stub().withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS));
+      if (!own.send(request, reply)) {
+        reply.onError(own.failure());
+      }
+      own.retire();
+    }
+  }
+
+  private boolean sendOnLasting(
+      LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> reply) {
+    int slot = Math.floorMod(Long.hashCode(request.getID()), STREAMS);
+    RenewalStream stream;
+    synchronized (this) {
+      stream = lasting[slot];
+      if (closed) {
+        return false;
+      }
+      if (stream == null || stream.hasEnded()) {
+        stream = new RenewalStream(stub());
+        lasting[slot] = stream;
+      }
+    }
+    return stream.send(request, reply);
+  }
+
+  private LeaseGrpc.LeaseStub stub() {
+    return LeaseGrpc.newStub(channel);
+  }
+
+  /** Ends the long-lived streams. Their waiting renewals fail, and can be sent elsewhere. */
+  void close() {
+    List<RenewalStream> open;
+    synchronized (this) {
+      closed = true;
+      open = Stream.of(lasting).filter(Objects::nonNull).toList();
+    }
+    open.forEach(RenewalStream::abort);
+  }
+
+  private static final class RenewalStream implements StreamObserver<LeaseKeepAliveResponse> {
+    private final StreamObserver<LeaseKeepAliveRequest> requests;
+
+    // Guarded by this.
+    private final Queue<StreamObserver<LeaseKeepAliveResponse>> waiting = new ArrayDeque<>();
+    private boolean retired;
+    private boolean sendsNoMore;
+
+    private volatile @Nullable Throwable failure;
+
+    RenewalStream(LeaseGrpc.LeaseStub stub) {
+      // The stream outlives the call of the client that opens it.
+      Context before = Context.ROOT.attach();
+      try {
+        requests = stub.leaseKeepAlive(this);
+      } finally {
+        Context.ROOT.detach(before);
+      }
+    }
+
+    boolean hasEnded() {
+      return failure != null;
+    }
+
+    Throwable failure() {
+      return Objects.requireNonNull(failure);
+    }
+
+    /** Returns false if the stream has ended. */
+    synchronized boolean send(
+        LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> reply) {
+      if (hasEnded() || sendsNoMore) {
+        return false;
+      }
+      waiting.add(reply);
+      requests.onNext(request);
+      return true;
+    }
+
+    /** Closes the stream after its last answer. */
+    synchronized void retire() {
+      retired = true;
+      if (waiting.isEmpty() && !sendsNoMore) {
+        sendsNoMore = true;
+        requests.onCompleted();
+      }
+    }
+
+    void abort() {
+      Throwable reason = lost("the member was given up");
+      onError(reason);
+      synchronized (this) {
+        if (!sendsNoMore) {
+          sendsNoMore = true;
+          requests.onError(reason);
+        }
+      }
+    }
+
+    @Override
+    public void onNext(LeaseKeepAliveResponse response) {
+      StreamObserver<LeaseKeepAliveResponse> reply;
+      synchronized (this) {
+        reply = waiting.poll();
+        if (retired) {
+          retire();
+        }
+      }
+      if (reply != null) {
+        Replies.answer(reply, response);
+      }
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      List<StreamObserver<LeaseKeepAliveResponse>> unanswered;
+      synchronized (this) {
+        failure = error;
+        unanswered = List.copyOf(waiting);
+        waiting.clear();
+      }
+      unanswered.forEach(reply -> reply.onError(error));
+    }
+
+    @Override
+    public void onCompleted() {
+      onError(lost("the source has ended the stream of renewals"));
+    }
+
+    private static Throwable lost(String reason) {
+      return Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package dev.rowan.follow.source;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.proto.mvccpb.Event;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.function.Consumer;
+
+/**
+ * Parses a watch's responses, and splits a large one into fragments. So the heap never holds more
+ * than a fragment of a catch-up that has a gigabyte.
+ *
+ * @param bytesMax of a fragment's events, unless it has only one
+ * @param earlier receives all fragments but the last, which is the parsed response
+ */
+record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
+    implements MethodDescriptor.Marshaller<WatchResponse> {
+  @Override
+  public InputStream stream(WatchResponse response) {
+    return response.toByteString().newInput();
+  }
+
+  /** Encoders write fields in the order of their numbers, so the events come last. */
+  @Override
+  public WatchResponse parse(InputStream content) {
+    try {
+      CodedInputStream in = CodedInputStream.newInstance(content);
+      WatchResponse.Builder response = WatchResponse.newBuilder();
+      long bytes = 0;
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (WireFormat.getTagFieldNumber(tag) != WatchResponse.EVENTS_FIELD_NUMBER) {
+          response.mergeFrom(field(in, tag));
+          continue;
+        }
+        if (bytes >= bytesMax) {
+          boolean continued = response.getFragment();
+          earlier.accept(response.setFragment(true).build());
+          response.clearEvents().setFragment(continued);
+          bytes = 0;
+        }
+        Event event = in.readMessage(Event.parser(), ExtensionRegistryLite.getEmptyRegistry());
+        response.addEvents(event);
+        bytes += event.getSerializedSize();
+      }
+      return response.build();
+    } catch (IOException e) {
+      throw Status.INTERNAL.withDescription("a damaged response").withCause(e).asRuntimeException();
+    }
+  }
+
+  private static ByteString field(CodedInputStream in, int tag) throws IOException {
+    UnknownFieldSet.Builder one = UnknownFieldSet.newBuilder();
+    one.mergeFieldFrom(tag, in);
+    return one.build().toByteString();
+  }
+}

@@ -1,0 +1,218 @@
+package dev.rowan.follow.source;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.rowanpb.Ownership;
+import io.grpc.Status;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members of the source, and the one that is in use. A member gets writes only after it has
+ * answered as a member of the expected cluster. Any thread; only {@link #candidate} may block.
+ */
+public final class Source implements AutoCloseable {
+  /** The configured members are asked alone for this part of the time for an answer. */
+  private static final int HEAD_START_PART = 6;
+
+  /** Prepares a connection to a URL. */
+  public interface Connector {
+    LiveEtcd connect(URI url) throws CommandException;
+  }
+
+  /** The member that is in use under an ownership. It is verified once it has answered. */
+  private record Choice(
+      Member member, List<URI> configured, long clusterId, long takeovers, boolean verified) {}
+
+  /** The end of a {@link Member#probe}. */
+  private record Probed(Member member, @Nullable Throwable failure) {}
+
+  private final List<URI> flagged;
+  private final Connector connector;
+  private final Duration answerMax;
+  private volatile @Nullable Choice choice;
+  private boolean closed;
+
+  /**
+   * Makes a source without a connection.
+   *
+   * @param flagged the URLs of {@code --follow}
+   */
+  public Source(List<URI> flagged, Connector connector, Duration answerMax) {
+    this.flagged = flagged;
+    this.connector = connector;
+    this.answerMax = answerMax;
+  }
+
+  public SourceUrls urls(Ownership ownership) {
+    List<URI> configured =
+        ownership.getUrlsCount() == 0
+            ? flagged
+            : ownership.getUrlsList().stream().map(URI::create).toList();
+    return new SourceUrls(configured, ownership.getMembersList());
+  }
+
+  /** Prepares a connection that belongs to the caller. */
+  public Member connect(URI url, long clusterId) {
+    try {
+      return new Member(connector.connect(url), clusterId, answerMax);
+    } catch (CommandException e) {
+      throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();
+    }
+  }
+
+  /**
+   * The member in use, or else a new connection to the first one that serves.
+   *
+   * @param atMost for the members' answers
+   * @throws SourceLost if none serves, and all configured URLs lead to another cluster
+   */
+  public Member candidate(Ownership ownership, Duration atMost) throws InterruptedException {
+    SourceUrls urls = urls(ownership);
+    long clusterId = ownership.getSourceClusterId();
+    Choice last = choice;
+    if (last != null && last.configured.equals(urls.configured()) && last.clusterId == clusterId) {
+      return last.member;
+    }
+    Member member = firstServing(urls, clusterId, atMost);
+    synchronized (this) {
+      drop(choice);
+      if (closed) {
+        member.close();
+        throw EtcdError.STOPPED.exception();
+      }
+      choice = new Choice(member, urls.configured(), clusterId, 0, false);
+    }
+    return member;
+  }
+
+  /**
+   * Asks all members at once, so that dead ones cost no time. Configured ones have a head start.
+   */
+  private Member firstServing(SourceUrls urls, long clusterId, Duration atMost)
+      throws InterruptedException {
+    BlockingQueue<Probed> ended = new LinkedBlockingQueue<>();
+    List<Member> asked = new ArrayList<>();
+    List<Probed> failed = new ArrayList<>();
+    Deque<URI> unasked = new ArrayDeque<>(urls.learned());
+    try {
+      urls.configured().forEach(url -> asked.add(probe(url, clusterId, atMost, ended)));
+      while (failed.size() < asked.size() || !unasked.isEmpty()) {
+        long waitNanos = failed.size() < asked.size() ? answerMax.toNanos() / HEAD_START_PART : 0;
+        Probed probed = ended.poll(waitNanos, TimeUnit.NANOSECONDS);
+        if (probed == null) {
+          while (!unasked.isEmpty()) {
+            asked.add(probe(unasked.remove(), clusterId, atMost, ended));
+          }
+        } else if (probed.failure == null) {
+          asked.remove(probed.member);
+          return probed.member;
+        } else {
+          failed.add(probed);
+        }
+      }
+      throw noneServes(failed, urls.configured());
+    } finally {
+      asked.forEach(Member::close);
+    }
+  }
+
+  private Member probe(URI url, long clusterId, Duration atMost, Queue<Probed> ended) {
+    Member member = connect(url, clusterId);
+    var _ =
+        member
+            .within(atMost)
+            .probe()
+            .whenComplete((_, failure) ->
+                ended.add(new Probed(member, failure == null ? null : failure.getCause())));
+    return member;
+  }
+
+  /** An advertised address may lead anywhere, so only the configured ones prove something. */
+  private static RuntimeException noneServes(List<Probed> failed, List<URI> configured) {
+    List<Throwable> ofConfigured =
+        failed.stream()
+            .filter(probed -> configured.contains(probed.member.etcd.endpoint()))
+            .map(probed -> Objects.requireNonNull(probed.failure))
+            .toList();
+    if (ofConfigured.stream().allMatch(SourceLost.class::isInstance)) {
+      return (SourceLost) ofConfigured.getFirst();
+    }
+    if (ofConfigured.stream().anyMatch(Member::needsLogin)) {
+      return EtcdError.USER_EMPTY.exception();
+    }
+    String reasons =
+        failed.stream()
+            .map(probed ->
+                probed.failure instanceof SourceLost lost
+                    ? lost.reason
+                    : probed.member
+                        + ": "
+                        + Member.describe(Objects.requireNonNull(probed.failure)))
+            .collect(Collectors.joining("; "));
+    return Status.UNAVAILABLE.withDescription(reasons).asRuntimeException();
+  }
+
+  /** Notes that the candidate has answered under an ownership. */
+  public synchronized void verified(Member member, Ownership ownership) {
+    Choice last = choice;
+    if (last != null && last.member == member) {
+      choice = new Choice(member, last.configured, last.clusterId, ownership.getTakeovers(), true);
+    }
+  }
+
+  /**
+   * Gives a member up. Its running calls go on. The next connection reads the certificates again,
+   * and doesn't inherit gRPC's backoff.
+   */
+  public synchronized void failed(Member member) {
+    Choice last = choice;
+    if (last != null && last.member == member) {
+      drop(last);
+    }
+  }
+
+  private void drop(@Nullable Choice last) {
+    choice = null;
+    if (last != null) {
+      last.member.closeWhenIdle();
+    }
+  }
+
+  /** Another connection to a member, so that a large transfer doesn't delay the short calls. */
+  public Member connectAgain(Member member, Ownership ownership) {
+    return connect(member.etcd.endpoint(), ownership.getSourceClusterId());
+  }
+
+  /** The verified member; null if there is none, or its connection is lost. */
+  public @Nullable Member ready(Ownership ownership) {
+    Choice last = choice;
+    return last != null
+            && last.verified
+            && last.takeovers == ownership.getTakeovers()
+            && last.member.etcd.isConnected()
+        ? last.member
+        : null;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    Choice last = choice;
+    if (last != null) {
+      last.member.close();
+    }
+  }
+}

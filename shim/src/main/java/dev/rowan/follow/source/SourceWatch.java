@@ -1,0 +1,334 @@
+package dev.rowan.follow.source;
+
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.host.MemoryBudget;
+import io.grpc.CallOptions;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ClientResponseObserver;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A watch of all keys of the source. It never makes the source wait, because a compaction ends a
+ * watcher that is behind. So responses that nobody has taken yet go to a temporary file: during the
+ * first copy, and while the database is slow or unavailable.
+ *
+ * <p>gRPC's threads add responses, and one thread takes them.
+ */
+public final class SourceWatch
+    implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(SourceWatch.class);
+
+  /** Bytes of responses in memory, and of the events that one {@link #take} returns. */
+  private static final long MEMORY_BYTES_MAX = 4L << 20;
+
+  /** Bytes of one response. gRPC holds it outside the heap until all of it has arrived. */
+  private static final int RESPONSE_BYTES_MAX =
+      (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
+
+  /** Bytes of the file. At this size the watch ends, once the file is read. */
+  private static final long FILE_BYTES_MAX = 8L << 30;
+
+  /** Responses that gRPC reads ahead, so that each doesn't cost a change of threads. */
+  private static final int RESPONSES_AHEAD = 32;
+
+  public final Member member;
+  private final Path folder;
+  private final Deque<WatchResponse> memory = new ArrayDeque<>();
+  private long memoryBytes;
+  private volatile long activeNanos = System.nanoTime();
+
+  /** Holds the responses that came after those in memory. Null if there are none. */
+  private @Nullable TempFile file;
+
+  private long readBytes;
+  private long writtenBytes;
+  private @Nullable RuntimeException ended;
+  private @Nullable ClientCallStreamObserver<WatchRequest> call;
+
+  /** The first events of a revision whose other events come in the next fragment. */
+  private List<Event> unfinished = new ArrayList<>();
+
+  /** A compaction has removed events that the watch needs. */
+  public static final class Compacted extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public final long compactRevision;
+
+    Compacted(long compactRevision) {
+      super(EtcdError.COMPACTED.status());
+      this.compactRevision = compactRevision;
+    }
+  }
+
+  private SourceWatch(Member member, Path folder) {
+    this.member = member;
+    this.folder = folder;
+  }
+
+  /**
+   * Begins to watch. Doesn't block.
+   *
+   * @param folder for the temporary file
+   */
+  public static SourceWatch open(Member member, long fromRevision, Path folder) {
+    return open(member, fromRevision, folder, false);
+  }
+
+  /**
+   * Begins to watch, perhaps in fragments. Without them, a response that is too large ends the
+   * watch with RESOURCE_EXHAUSTED. With them, etcd needs minutes for a deletion of many keys.
+   */
+  public static SourceWatch open(Member member, long fromRevision, Path folder, boolean fragments) {
+    return open(member, from(fromRevision).setFragment(fragments), folder);
+  }
+
+  /** Begins to watch, with the previous state of each key. */
+  public static SourceWatch withPrevious(Member member, long fromRevision, Path folder) {
+    return open(member, from(fromRevision).setPrevKv(true), folder);
+  }
+
+  private static WatchCreateRequest.Builder from(long revision) {
+    return WatchCreateRequest.newBuilder()
+        .setKey(Member.ALL)
+        .setRangeEnd(Member.ALL)
+        .setStartRevision(revision);
+  }
+
+  private static SourceWatch open(Member member, WatchCreateRequest.Builder create, Path folder) {
+    var watch = new SourceWatch(member, folder);
+    MethodDescriptor<WatchRequest, WatchResponse> whole = WatchGrpc.getWatchMethod();
+    var parts = new ResponseSplitter(MEMORY_BYTES_MAX, watch::add);
+    CallOptions options =
+        CallOptions.DEFAULT
+            .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+            .withStreamTracerFactory(watch.new Arrivals());
+    ClientCalls.asyncBidiStreamingCall(
+            member.led().newCall(whole.toBuilder().setResponseMarshaller(parts).build(), options),
+            watch)
+        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+    return watch;
+  }
+
+  /** Notes each byte that arrives. A large response can take minutes over a slow link. */
+  private final class Arrivals extends ClientStreamTracer.Factory {
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (bytes > 0) {
+            activeNanos = System.nanoTime();
+          }
+        }
+      };
+    }
+  }
+
+  @Override
+  public synchronized void beforeStart(ClientCallStreamObserver<WatchRequest> started) {
+    call = started;
+    started.disableAutoRequestWithInitial(RESPONSES_AHEAD);
+  }
+
+  @Override
+  public synchronized void onNext(WatchResponse response) {
+    add(response);
+    if (ended == null) {
+      Objects.requireNonNull(call).request(1);
+    }
+  }
+
+  private synchronized void add(WatchResponse response) {
+    if (ended != null) {
+      return;
+    }
+    activeNanos = System.nanoTime();
+    try {
+      if (file == null && memoryBytes < MEMORY_BYTES_MAX) {
+        memory.add(response);
+        memoryBytes += response.getSerializedSize();
+      } else {
+        write(response);
+      }
+      notifyAll();
+    } catch (IOException e) {
+      end(unavailable("keeping the source's events in a file: " + e.getMessage()));
+    }
+  }
+
+  private void write(WatchResponse response) throws IOException {
+    if (writtenBytes > FILE_BYTES_MAX) {
+      throw new IOException("it has reached " + FILE_BYTES_MAX + " bytes");
+    }
+    if (file == null) {
+      file = TempFile.openShortLived(folder);
+    }
+    int size = response.getSerializedSize();
+    file.write(
+        ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(response.toByteArray()).flip());
+    writtenBytes += Integer.BYTES + size;
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    end(Status.fromThrowable(failure).asRuntimeException());
+  }
+
+  @Override
+  public void onCompleted() {
+    end(unavailable("the source has ended the watch"));
+  }
+
+  private static StatusRuntimeException unavailable(String reason) {
+    return Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
+  }
+
+  private synchronized void end(RuntimeException reason) {
+    if (ended == null) {
+      ended = reason;
+      Objects.requireNonNull(call).cancel("no more is wanted", null);
+      notifyAll();
+    }
+  }
+
+  /**
+   * Takes the events of whole revisions, in order.
+   *
+   * @return nothing if none came in time
+   * @throws StatusRuntimeException if the watch has ended, once all its events are taken
+   */
+  public List<Event> take(Duration atMost) throws InterruptedException {
+    List<Event> events = unfinished;
+    boolean fragment = true;
+    for (WatchResponse response : responses(atMost)) {
+      events.addAll(response.getEventsList());
+      fragment = response.getEventsCount() == 0 ? fragment : response.getFragment();
+    }
+    if (fragment
+        && !events.isEmpty()
+        && revision(events.getFirst()) == revision(events.getLast())) {
+      return List.of();
+    }
+    int whole = events.size();
+    while (fragment && whole > 0 && revision(events.get(whole - 1)) == revision(events.getLast())) {
+      whole--;
+    }
+    unfinished = new ArrayList<>(events.subList(whole, events.size()));
+    return events.subList(0, whole);
+  }
+
+  /** The time since the last byte arrived, or since the watch began. */
+  public long silentNanos() {
+    return System.nanoTime() - activeNanos;
+  }
+
+  public static long revision(Event event) {
+    return event.getKv().getModRevision();
+  }
+
+  private synchronized List<WatchResponse> responses(Duration atMost) throws InterruptedException {
+    long end = System.nanoTime() + atMost.toNanos();
+    while (memory.isEmpty() && file == null && ended == null && end - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+    }
+    if (memory.isEmpty()) {
+      readFile();
+    }
+    List<WatchResponse> taken = new ArrayList<>();
+    // The end of the watch waits until the events before it are taken.
+    while (!memory.isEmpty() && (taken.isEmpty() || !memory.getFirst().getCanceled())) {
+      WatchResponse response = memory.remove();
+      memoryBytes -= response.getSerializedSize();
+      taken.add(checked(response));
+    }
+    if (taken.isEmpty() && ended != null) {
+      throw ended;
+    }
+    return taken;
+  }
+
+  private WatchResponse checked(WatchResponse response) {
+    member.checked(response.getHeader());
+    if (response.getCompactRevision() > 0) {
+      throw new Compacted(response.getCompactRevision());
+    }
+    if (response.getCanceled()) {
+      throw unavailable("the source has cancelled the watch: " + response.getCancelReason());
+    }
+    return response;
+  }
+
+  /** Moves the file's first responses into memory. */
+  private void readFile() {
+    try {
+      while (readBytes < writtenBytes && memoryBytes < MEMORY_BYTES_MAX) {
+        WatchResponse response = WatchResponse.parseFrom(read(read(Integer.BYTES).getInt()));
+        memory.add(response);
+        memoryBytes += response.getSerializedSize();
+      }
+    } catch (IOException e) {
+      end(unavailable("reading the source's events from a file: " + e.getMessage()));
+      readBytes = writtenBytes;
+    }
+    if (readBytes == writtenBytes) {
+      closeFile();
+    }
+  }
+
+  private ByteBuffer read(int bytes) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(bytes);
+    while (buffer.hasRemaining()) {
+      if (Objects.requireNonNull(file).channel().read(buffer, readBytes + buffer.position()) < 0) {
+        throw new EOFException();
+      }
+    }
+    readBytes += bytes;
+    return buffer.flip();
+  }
+
+  private void closeFile() {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      log.debug("a temporary file did not close", e);
+    }
+    file = null;
+    readBytes = 0;
+    writtenBytes = 0;
+  }
+
+  @Override
+  public synchronized void close() {
+    end(EtcdError.STOPPED.exception());
+    memory.clear();
+    closeFile();
+  }
+}

@@ -1,0 +1,270 @@
+package dev.rowan.follow.takeover;
+
+import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.TextFormat;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.follow.copy.LocalCopy;
+import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.SourceWatch;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.proto.mvccpb.Event.EventType;
+import dev.rowan.proto.rowanpb.RelayedSpan;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds clients that put or delete keys at the source directly, or renew leases there. Such a
+ * client would fail after the switch, or read stale keys. Blocks.
+ *
+ * <p>A check watches the source for a while. It then stores the span of revisions and the renewed
+ * leases as a question, and each instance stores which of them it has relayed. An instance that
+ * doesn't answer makes its writes look direct, so its silence never lets a check pass.
+ */
+public final class DirectWrites {
+  private static final ByteString QUESTION = ByteString.copyFromUtf8("question");
+  private static final ByteString ANSWER = ByteString.copyFromUtf8("relayed/");
+
+  private final LocalCopy copy;
+  private final RelayedWrites relayed;
+  private final Timing timing;
+  private final Path folder;
+  private final ByteString ownAnswer =
+      ANSWER.concat(ByteString.copyFromUtf8(UUID.randomUUID().toString()));
+
+  public DirectWrites(LocalCopy copy, RelayedWrites relayed, Timing timing, Path folder) {
+    this.copy = copy;
+    this.relayed = relayed;
+    this.timing = timing;
+    this.folder = folder;
+  }
+
+  /** The changes that a watch has delivered, with one bit for each revision from the first. */
+  private static final class Observed {
+    final long first;
+    final BitSet puts = new BitSet();
+
+    /** The revisions without puts, by the lease of their keys; 0 unless all had the same one. */
+    final Map<Long, BitSet> deletions = new HashMap<>();
+
+    long newest;
+
+    Observed(long first) {
+      this.first = first;
+      newest = first - 1;
+    }
+
+    void add(List<Event> events) {
+      var revisions = events.stream().collect(Collectors.groupingBy(SourceWatch::revision));
+      revisions.forEach((revision, changes) -> {
+        int bit = Math.toIntExact(revision - first);
+        newest = Math.max(newest, revision);
+        if (changes.stream().anyMatch(event -> event.getType() == EventType.PUT)) {
+          puts.set(bit);
+        } else if (changes.stream().allMatch(Event::hasPrevKv)) {
+          // Otherwise a compaction has removed the evidence.
+          var leases =
+              changes.stream().map(event -> event.getPrevKv().getLease()).distinct().toList();
+          deletions
+              .computeIfAbsent(leases.size() == 1 ? leases.getFirst() : 0, _ -> new BitSet())
+              .set(bit);
+        }
+      });
+    }
+
+    /** The deletions that the expiry of a lease doesn't explain. */
+    BitSet deletionsOfClients(LongPredicate mayHaveExpired) {
+      BitSet found = new BitSet();
+      deletions.forEach((lease, revisions) -> {
+        if (lease == 0 || !mayHaveExpired.test(lease)) {
+          found.or(revisions);
+        }
+      });
+      return found;
+    }
+  }
+
+  /**
+   * Watches the source, and reports what it has seen.
+   *
+   * @throws CommandException if a write or a renewal didn't come through this store
+   */
+  void observe(Member member, Duration time, Consumer<String> report)
+      throws CommandException, InterruptedException {
+    long term = member.status().getRaftTerm();
+    LeaseTimes before = LeaseTimes.of(member);
+    Observed seen = watch(member, time);
+    LeaseTimes after = LeaseTimes.of(member);
+    BitSet deletions = seen.deletionsOfClients(lease -> after.mayHaveExpired(lease, before));
+    Set<Long> renewed = after.renewedSince(before);
+    String summary =
+        "all %d puts came through Rowan, and so did %d deletions and the renewals of %d leases"
+            .formatted(seen.puts.cardinality(), deletions.cardinality(), renewed.size());
+    BitSet writes = (BitSet) seen.puts.clone();
+    writes.or(deletions);
+    int all = writes.cardinality();
+    if (all > 0 || !renewed.isEmpty()) {
+      removeRelayed(writes, seen.first, renewed, before.beganNanos());
+    }
+    if (!writes.isEmpty()) {
+      long revision = seen.first + writes.length() - 1;
+      throw new CommandException(
+          ("a client still writes to the source directly: %d of %d puts and deletions did not come"
+                  + " through Rowan, the last at revision %d%s. Point that client at Rowan")
+              .formatted(writes.cardinality(), all, revision, key(member, revision)));
+    }
+    if (!renewed.isEmpty()) {
+      throw after.term() != term
+          ? new CommandException(
+              "the source has elected a leader, which renews all leases. Try again")
+          : renewedDirectly(member, renewed);
+    }
+    report.accept(summary);
+    reportUnchecked(after.notYetDue(before), report);
+  }
+
+  private static CommandException renewedDirectly(Member member, Set<Long> leases) {
+    long id = leases.iterator().next();
+    String key = member.keysOf(id).stream().map(DirectWrites::ofKey).findFirst().orElse("");
+    return new CommandException(
+        ("a client still renews leases at the source directly: %d of them, such as %x%s. Point"
+                + " that client at Rowan")
+            .formatted(leases.size(), id, key));
+  }
+
+  private static void reportUnchecked(
+      List<LeaseTimeToLiveResponse> leases, Consumer<String> report) {
+    if (!leases.isEmpty()) {
+      long longest =
+          leases.stream().mapToLong(LeaseTimeToLiveResponse::getGrantedTTL).max().orElseThrow();
+      report.accept(
+          "%d leases of up to %d s were not due for a renewal in that time, so their holders are unknown"
+              .formatted(leases.size(), longest));
+    }
+  }
+
+  private Observed watch(Member member, Duration time) throws InterruptedException {
+    Observed seen = new Observed(member.revision() + 1);
+    try (SourceWatch watch = SourceWatch.withPrevious(member, seen.first, folder)) {
+      for (long end = System.nanoTime() + time.toNanos(); end - System.nanoTime() > 0; ) {
+        seen.add(watch.take(Duration.ofNanos(end - System.nanoTime())));
+      }
+      // A silent watch proves nothing.
+      long end = System.nanoTime() + timing.requestMax().toNanos();
+      for (long last = member.revision(); seen.newest < last; ) {
+        if (end - System.nanoTime() < 0) {
+          throw EtcdError.TIMED_OUT.exception();
+        }
+        seen.add(watch.take(timing.retry()));
+      }
+    }
+    return seen;
+  }
+
+  /** Waits for the instances' answers, and for the responses that are still on their way. */
+  private void removeRelayed(BitSet writes, long first, Set<Long> leases, long beganNanos)
+      throws InterruptedException {
+    // A renewal may have been sent before the check began, and the question takes time too.
+    Duration age =
+        Duration.ofNanos(System.nanoTime() - beganNanos).plus(timing.answerMax().multipliedBy(2));
+    var span =
+        RelayedSpan.newBuilder()
+            .setFirst(first)
+            .setLast(first + writes.length() - 1)
+            .addAllLeases(leases)
+            .setAgeMs(age.toMillis());
+    copy.note(QUESTION, span.build().toByteString());
+    long end = System.nanoTime() + timing.answerMax().toNanos();
+    do {
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+      var _ = Calls.await(copy.confirmed());
+      for (ByteString blob : answers().values()) {
+        RelayedSpan answer = parse(blob);
+        if (answer.getFirst() == first) {
+          writes.andNot(BitSet.valueOf(answer.getRelayed().asReadOnlyByteBuffer()));
+        }
+        if (answer.getFirst() == first && answer.getAgeMs() == span.getAgeMs()) {
+          answer.getRelayedLeasesList().forEach(leases::remove);
+        }
+      }
+    } while ((!writes.isEmpty() || !leases.isEmpty()) && end - System.nanoTime() > 0);
+    copy.note(QUESTION, null);
+    for (ByteString id : answers().keySet()) {
+      copy.note(id, null);
+    }
+  }
+
+  private Map<ByteString, ByteString> answers() {
+    return Maps.filterKeys(copy.store.replica().rows(), id -> id.startsWith(ANSWER));
+  }
+
+  /** Stores this instance's answer if it has changed. Returns whether a question is open. */
+  boolean answer() throws InterruptedException {
+    Map<ByteString, ByteString> rows = copy.store.replica().rows();
+    ByteString question = rows.get(QUESTION);
+    if (question == null) {
+      relayed.forgetRenewals(TakeoverService.OBSERVE_MAX.multipliedBy(2));
+      return false;
+    }
+    RelayedSpan span = parse(question);
+    byte[] bits = relayed.between(span.getFirst(), span.getLast()).toByteArray();
+    Duration age = Duration.ofMillis(span.getAgeMs());
+    List<Long> leases =
+        span.getLeasesList().stream().filter(id -> relayed.hasRenewed(id, age)).toList();
+    ByteString answer =
+        span.toBuilder()
+            .setRelayed(ByteString.copyFrom(bits))
+            .clearLeases()
+            .addAllRelayedLeases(leases)
+            .build()
+            .toByteString();
+    if ((bits.length > 0 || !leases.isEmpty()) && !answer.equals(rows.get(ownAnswer))) {
+      copy.note(ownAnswer, answer);
+    }
+    return true;
+  }
+
+  private static RelayedSpan parse(ByteString blob) {
+    try {
+      return RelayedSpan.parseFrom(blob);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a row of a check in the meta table is damaged", e);
+    }
+  }
+
+  /** Names a key of a revision, which usually shows the client. Empty if it is compacted. */
+  private String key(Member member, long revision) throws InterruptedException {
+    try (SourceWatch watch = SourceWatch.open(member, revision, folder)) {
+      long end = System.nanoTime() + timing.answerMax().toNanos();
+      while (end - System.nanoTime() > 0) {
+        List<Event> events = watch.take(timing.retry());
+        if (!events.isEmpty()) {
+          return ofKey(events.getFirst().getKv().getKey());
+        }
+      }
+      return "";
+    } catch (StatusRuntimeException e) {
+      return "";
+    }
+  }
+
+  private static String ofKey(ByteString key) {
+    return ", of the key " + TextFormat.escapeBytes(key);
+  }
+}

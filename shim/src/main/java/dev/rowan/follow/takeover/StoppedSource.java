@@ -1,0 +1,89 @@
+package dev.rowan.follow.takeover;
+
+import com.google.common.base.Throwables;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceLost;
+import dev.rowan.follow.source.SourceUrls;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLException;
+
+/**
+ * Checks that no member of the source runs, before a switch without a fence. Only a refused
+ * connection proves that. A member that is silent may be stalled, or serve other clients. Blocks.
+ */
+final class StoppedSource {
+  private StoppedSource() {}
+
+  /**
+   * Probes every URL that the operator has named, or that a member advertises.
+   *
+   * @param assumeStopped whether the operator vouches for the members that give no answer
+   */
+  static void check(Source source, Ownership ownership, boolean assumeStopped)
+      throws CommandException {
+    SourceUrls urls = source.urls(ownership);
+    List<String> doubts = new ArrayList<>();
+    for (URI url : urls.all()) {
+      try (Member member = source.connect(url, ownership.getSourceClusterId())) {
+        probe(member, doubts);
+      }
+    }
+    if (urls.members().isEmpty()) {
+      doubts.add("the source has never listed its members");
+    }
+    for (SourceMember member : urls.unaddressable()) {
+      doubts.add("a member advertises only " + String.join(",", member.getClientUrlsList()));
+    }
+    if (!doubts.isEmpty() && !assumeStopped) {
+      throw new CommandException(
+          ("the source may still take writes: %s. Make sure that all of its members are stopped"
+                  + " and stay stopped, and then add --assume-stopped")
+              .formatted(String.join("; ", doubts)));
+    }
+  }
+
+  /** Any answer shows that a member runs, also an error or a failed TLS handshake. */
+  private static void probe(Member member, List<String> doubts) throws CommandException {
+    String answer = "";
+    try {
+      long _ = member.revision();
+    } catch (StatusRuntimeException e) {
+      List<Throwable> causes = Throwables.getCausalChain(e);
+      if (causes.stream().anyMatch(StoppedSource::isRefusal)) {
+        return;
+      }
+      boolean answered =
+          member.etcd.isConnected() && e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED;
+      if (!answered && causes.stream().noneMatch(StoppedSource::isRejectedHandshake)) {
+        doubts.add(member + ": " + Member.describe(e));
+        return;
+      }
+      answer = " (" + Member.describe(e) + ")";
+    } catch (SourceLost e) {
+      return; // another cluster has the address
+    }
+    throw new CommandException(
+        "%s still answers%s, and could take writes. Switch without --force, or stop the source"
+            .formatted(member, answer));
+  }
+
+  /** An unreachable network and a timeout have the same class. */
+  private static boolean isRefusal(Throwable cause) {
+    return cause instanceof ConnectException
+        && String.valueOf(cause.getMessage()).contains("refused");
+  }
+
+  private static boolean isRejectedHandshake(Throwable cause) {
+    return cause instanceof SSLException
+        && !String.valueOf(cause.getMessage()).contains("timed out");
+  }
+}

@@ -1,0 +1,436 @@
+package dev.rowan.follow.takeover;
+
+import com.google.common.base.Joiner;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.follow.copy.Comparison;
+import dev.rowan.follow.copy.EventCopier;
+import dev.rowan.follow.copy.Lag;
+import dev.rowan.follow.copy.LocalCopy;
+import dev.rowan.follow.copy.SourceChecks;
+import dev.rowan.follow.copy.SourceLeases;
+import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.follow.source.Source;
+import dev.rowan.follow.source.SourceLost;
+import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
+import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.store.LostWrites;
+import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.RevisionSkip;
+import dev.rowan.store.request.Command;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the ownership: the actions of {@code rowan switch}. Each blocks, and reports its steps.
+ *
+ * <pre>
+ * FOLLOWING ── take over ──► SWITCHING ── fenced, drained ──► OWN ── freeze ──► FROZEN
+ *     ▲  ▲────────── abandon ────┘                                                │
+ *     └───────────────────────────── follow ──────────────────────────────────────┘
+ * </pre>
+ *
+ * <p>There are never two writable stores, because the log orders the two ends of a switch. The step
+ * to OWN is stored only while SWITCHING is, and only after the source has confirmed the fence. The
+ * fence is lifted only after the log lists it as abandoned. No acknowledged write is lost, because
+ * each one precedes the fence, and the copy has the source's last revision before the step to OWN.
+ */
+public final class Switch {
+  private static final Logger log = LoggerFactory.getLogger(Switch.class);
+
+  /** Abandoned fences that the ownership lists, in case their alarms arrive late. */
+  private static final int ABANDONED_MAX = 64;
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final DirectWrites directWrites;
+  private final EventCopier copier;
+  private final Timing timing;
+
+  public Switch(
+      LocalCopy copy,
+      Source source,
+      Lag lag,
+      DirectWrites directWrites,
+      EventCopier copier,
+      Timing timing) {
+    this.copy = copy;
+    this.source = source;
+    this.lag = lag;
+    this.directWrites = directWrites;
+    this.copier = copier;
+    this.timing = timing;
+  }
+
+  /**
+   * Carries out a request.
+   *
+   * @param report takes lines for the operator
+   * @param cancelled whether the operator has given up. It counts until writes pause
+   * @throws CommandException for a refusal
+   * @throws StatusRuntimeException if the source or the database fails
+   */
+  void run(SwitchRequest request, Consumer<String> report, BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    Ownership ownership = Calls.await(copy.confirmed());
+    Duration observe = Duration.ofMillis(request.getObserveMs());
+    switch (request.getAction()) {
+      case FREEZE -> report.accept(freeze(ownership));
+      case FOLLOW -> follow(ownership, request.getUrlsList(), report);
+      case STATUS -> report.accept(status(ownership));
+      case UNRECOGNIZED -> throw new CommandException("this server doesn't know that action");
+      case CHECK, SWITCH, FORCE -> {
+        if (FollowRows.owns(ownership)) {
+          report.accept(status(ownership));
+        } else if (request.getAction() == SwitchRequest.Action.FORCE) {
+          report.accept(force(ownership, request, cancelled));
+        } else {
+          check(ownership, observe, report);
+          boolean switches =
+              request.getAction() == SwitchRequest.Action.SWITCH && !cancelled.getAsBoolean();
+          report.accept(
+              switches ? takeOver(withCurrentMembers(ownership)) : "ready for rowan switch");
+        }
+      }
+    }
+  }
+
+  private String status(Ownership ownership) {
+    if (!FollowRows.follows(ownership)) {
+      return FollowRows.owns(ownership)
+          ? "Rowan owns the store, since revision " + ownership.getTakenRevision()
+          : "the store is frozen at revision " + copy.revision();
+    }
+    return String.format(
+        Locale.ROOT,
+        "%s %s at revision %d, %d revisions and %.1f s behind%s%s",
+        ownership.getPhase() == Ownership.Phase.SWITCHING ? "switching from" : "following",
+        Joiner.on(',').join(source.urls(ownership).all()),
+        copy.revision(),
+        lag.revisions(),
+        lag.time().toMillis() / 1000.0,
+        ownership.getIncomplete() ? "; copying it again after its compaction" : "",
+        ownership.getSourceAuthenticates()
+            ? "; not serving, because it has authentication on"
+            : "");
+  }
+
+  /** A member that was replaced during the check doesn't spoil the switch. */
+  private Ownership withCurrentMembers(Ownership checked) {
+    return checked.toBuilder()
+        .clearMembers()
+        .addAllMembers(copy.ownership().getMembersList())
+        .build();
+  }
+
+  private void check(Ownership ownership, Duration observe, Consumer<String> report)
+      throws CommandException, InterruptedException {
+    if (ownership.getPhase() != Ownership.Phase.FOLLOWING) {
+      throw new CommandException(
+          ownership.getPhase() == Ownership.Phase.SWITCHING
+              ? "another switch is running. Run rowan switch --status in a few seconds"
+              : "the store is frozen. Run rowan switch --follow URLS, or end the freeze with --force");
+    }
+    report.accept(status(ownership));
+    if (ownership.getSourceAuthenticates()) {
+      throw new CommandException(
+          "the source has authentication on. Run etcdctl auth disable there");
+    }
+    if (ownership.getIncomplete()) {
+      throw new CommandException("Rowan is copying the source again. Wait until it has caught up");
+    }
+    Member member = member(ownership);
+    long quota = copy.store.status().getDbSizeQuota();
+    var _ = SourceChecks.checkServable(member, quota);
+    SourceChecks.checkAlarms(member, ownership);
+    SourceChecks.checkUsers(member, copy);
+    if (quota >= 0 && copy.store.bytesInUse() >= quota) {
+      throw new CommandException(
+          "the copy takes %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
+              .formatted(copy.store.bytesInUse(), quota));
+    }
+    checkLimits(member, report);
+    Calls.await(copy.reach(ownership, member.position(copy.compactRevision())));
+    report.accept(Comparison.of(copy, member));
+    if (observe.isPositive()) {
+      report.accept("looking for direct writes for %d s".formatted(observe.toSeconds()));
+      directWrites.observe(member, observe, report);
+    }
+  }
+
+  /**
+   * Clients that came through Rowan have kept its limits. But a stored value may be larger, and
+   * could never be written again.
+   */
+  private void checkLimits(Member member, Consumer<String> report) throws CommandException {
+    String larger = SourceChecks.largerRequests(member, copy.store.limits());
+    if (larger != null) {
+      throw new CommandException(larger);
+    }
+    String longer = SourceChecks.longerTransactions(member, copy.store.limits());
+    if (longer != null) {
+      report.accept("warning: " + longer);
+    }
+  }
+
+  private Member member(Ownership ownership) throws CommandException, InterruptedException {
+    long end = System.nanoTime() + timing.answerMax().toNanos();
+    Member member;
+    while ((member = source.ready(ownership)) == null) {
+      if (System.nanoTime() - end > 0) {
+        throw new CommandException(
+            "no member of the source serves; Rowan's log says why. If all of them are permanently lost, use --force");
+      }
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+    }
+    return member;
+  }
+
+  private String takeOver(Ownership following) throws CommandException, InterruptedException {
+    Member member = member(following);
+    // Less is left to copy while writes wait.
+    new SourceLeases(copy, member).copyAll(following, true);
+    Calls.await(copy.reach(following, member.revision()));
+    Ownership switching =
+        following.toBuilder()
+            .setPhase(Ownership.Phase.SWITCHING)
+            .setFence(new SecureRandom().nextLong(1, Long.MAX_VALUE))
+            .build();
+    long started = System.nanoTime();
+    Ownership own;
+    try {
+      var _ = copy.run(new Command.MoveOwnership(following, switching, null));
+      own = copy.run(fence(switching, member));
+    } catch (CommandException | StatusRuntimeException | SourceLost e) {
+      own = settle(switching, e);
+    }
+    long millis = Duration.ofNanos(System.nanoTime() - started).toMillis();
+    log.atInfo()
+        .addKeyValue("revision", own.getTakenRevision())
+        .addKeyValue("millis", millis)
+        .log("took over from the source");
+    return ("Rowan owns the store, since revision %d. Writes paused for %d ms. The source is"
+            + " fenced: stop it now, and never disarm its alarm")
+        .formatted(own.getTakenRevision(), millis);
+  }
+
+  /** Fences the source and drains it. Returns the command that makes this store the owner. */
+  private Command.MoveOwnership fence(Ownership switching, Member member)
+      throws CommandException, InterruptedException {
+    member.fence(AlarmAction.ACTIVATE, switching.getFence());
+    // Of two stores that fence the same source, at least one sees the other's alarm here.
+    SourceChecks.checkAlarms(member, switching);
+    if (!member.isFenced()) {
+      throw new CommandException(member + " takes writes despite its alarm");
+    }
+    Member.Position last = member.position(copy.compactRevision());
+    Calls.await(copy.reach(switching, last));
+    SourceChecks.checkUsers(member, copy);
+    Ownership own =
+        switching.toBuilder()
+            .setPhase(Ownership.Phase.OWN)
+            .setTakeovers(switching.getTakeovers() + 1)
+            .setTakenRevision(last.revision())
+            .build();
+    // Leases without keys count too: kube-apiserver reuses a lease for a minute.
+    return new Command.MoveOwnership(switching, own, new SourceLeases(copy, member).fetch());
+  }
+
+  /** Finds the outcome of a switch that failed. Its last step may have been stored nevertheless. */
+  private Ownership settle(Ownership switching, Exception failure)
+      throws CommandException, InterruptedException {
+    String reason =
+        switch (failure) {
+          case SourceLost lost -> lost.reason;
+          case StatusRuntimeException e when Member.is(e, EtcdError.OWNER_CHANGED) ->
+              "it took too long, or another one ran at the same time";
+          case StatusRuntimeException e -> Member.describe(e);
+          default -> String.valueOf(failure.getMessage());
+        };
+    Ownership now;
+    try {
+      abandon(copy, switching);
+      now = Calls.await(copy.confirmed());
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(
+          "the outcome of the switch is unknown: %s. Run rowan switch --status".formatted(reason),
+          e);
+    }
+    if (now.getTakeovers() == switching.getTakeovers()) {
+      throw new CommandException(
+          "the switch was abandoned: %s. Rowan still follows. Keep it running until it has lifted its"
+                  .formatted(reason)
+              + " fence, which etcdctl alarm list shows");
+    }
+    if (now.getFence() != switching.getFence()) {
+      throw new CommandException("another switch was first. Run rowan switch --status");
+    }
+    return now;
+  }
+
+  /** Ends a switch, unless it has ended already. The {@code SourceKeeper} then lifts its fence. */
+  static void abandon(LocalCopy copy, Ownership switching) throws InterruptedException {
+    Ownership following =
+        switching.toBuilder()
+            .setPhase(Ownership.Phase.FOLLOWING)
+            .clearFence()
+            .clearAbandoned()
+            .addAllAbandoned(abandonedWithFence(switching))
+            .build();
+    try {
+      var _ = copy.run(new Command.MoveOwnership(switching, following, null));
+      log.warn("abandoned a switch; the store follows again");
+    } catch (EtcdException e) {
+      if (e.error() != EtcdError.OWNER_CHANGED) {
+        throw e;
+      }
+    }
+  }
+
+  private static List<Long> abandonedWithFence(Ownership ownership) {
+    return Stream.concat(Stream.of(ownership.getFence()), ownership.getAbandonedList().stream())
+        .filter(fence -> fence != 0)
+        .limit(ABANDONED_MAX)
+        .toList();
+  }
+
+  private String force(Ownership ownership, SwitchRequest request, BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
+    if (ownership.getPhase() == Ownership.Phase.FROZEN) {
+      var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
+      return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
+    }
+    StoppedSource.check(source, ownership, request.getAssumeStopped());
+    boolean incomplete = ownership.getIncomplete();
+    if (incomplete && !request.getAcceptIncomplete()) {
+      throw new CommandException(
+          ("the copy ends at revision %d, and may lack later writes that Rowan acknowledged while it"
+                  + " copied the source again. If the source has no newer backup, add"
+                  + " --accept-incomplete")
+              .formatted(copy.revision()));
+    }
+    do {
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+      if (cancelled.getAsBoolean()) {
+        throw new CommandException("cancelled");
+      }
+    } while (copier.isBusy());
+    String lastAnswer = lag.lastAnswer();
+    LostWrites lostWrites = copy.store.lostWrites();
+    Optional<RevisionSkip> skip =
+        lostWrites == null
+            ? Optional.empty()
+            : Calls.await(
+                incomplete
+                    ? lostWrites.skipPast(Math.max(copy.revision(), ownership.getOvertakenAt()))
+                    : lostWrites.skipPossibleSwitch());
+    own.setTakeovers(ownership.getTakeovers() + 1)
+        .clearFence()
+        .clearOvertakenAt()
+        .clearIncomplete()
+        .clearSourceAuthenticates();
+    long taken =
+        copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
+    log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
+    String kept =
+        incomplete
+            ? ". It has raised the revision, and lacks the writes after its copy"
+            : skip.isPresent()
+                ? ". It has raised the revision, because a failover or a restore of its database may"
+                    + " have taken back an earlier switch and the writes after it"
+                : ", and has every write that it acknowledged";
+    return ("Rowan owns the store, since revision %d%s. %s."
+            + " May be missing: what clients wrote to the source directly after revision %d, and"
+            + " leases without keys that they were granted there in its last seconds. The source is"
+            + " not fenced: never start it again")
+        .formatted(taken, kept, lastAnswer, skip.map(RevisionSkip::from).orElse(taken));
+  }
+
+  private String freeze(Ownership ownership) throws CommandException, InterruptedException {
+    if (FollowRows.follows(ownership)) {
+      throw new CommandException(
+          "Rowan still follows, and the source has every write. Point the clients at the source");
+    }
+    // The snapshot would carry both into the new etcd, which Rowan then couldn't follow.
+    if (copy.store.authenticator().enabled()) {
+      throw new CommandException("authentication is on. Run etcdctl auth disable first");
+    }
+    if (!copy.store.alarms().isEmpty()) {
+      throw new CommandException("the store has an alarm. Run etcdctl alarm disarm first");
+    }
+    copy.mark(true);
+    Ownership frozen = ownership.toBuilder().setPhase(Ownership.Phase.FROZEN).build();
+    var _ = copy.run(new Command.MoveOwnership(ownership, frozen, null));
+    log.atWarn().addKeyValue("revision", copy.revision()).log("froze the store");
+    return ("the store is frozen at revision %d, and writes wait. Restore its snapshot into a new"
+            + " etcd, and run rowan switch --follow URLS")
+        .formatted(copy.revision());
+  }
+
+  /** Follows a source that has the frozen store's keys, or the same source at other URLs. */
+  private void follow(Ownership ownership, List<String> urls, Consumer<String> report)
+      throws CommandException, InterruptedException {
+    boolean frozen = ownership.getPhase() == Ownership.Phase.FROZEN;
+    if (!frozen && ownership.getPhase() != Ownership.Phase.FOLLOWING) {
+      throw new CommandException("the store is not frozen. Run rowan switch --freeze first");
+    }
+    long clusterId = frozen ? Member.ANY_CLUSTER : ownership.getSourceClusterId();
+    List<SourceMember> members = frozen ? List.of() : ownership.getMembersList();
+    for (String url : urls) {
+      try (Member member = source.connect(URI.create(url), clusterId)) {
+        ResponseHeader header = member.checked(checkNewSource(member).getHeader());
+        if (url.equals(urls.getFirst())) {
+          SourceChecks.checkAlarms(member, ownership);
+          SourceChecks.checkUsers(member, copy);
+          report.accept(Comparison.of(copy, member));
+        }
+        clusterId = header.getClusterId();
+        members = members.isEmpty() ? member.members() : members;
+      }
+    }
+    Ownership following =
+        ownership.toBuilder()
+            .setPhase(Ownership.Phase.FOLLOWING)
+            .setSourceClusterId(clusterId)
+            .clearFence()
+            .clearUrls()
+            .addAllUrls(urls)
+            .clearMembers()
+            .addAllMembers(members)
+            // A late call may raise the old fence at a new source with the same cluster id.
+            .clearAbandoned()
+            .addAllAbandoned(abandonedWithFence(ownership))
+            .build();
+    copy.mark(true);
+    var _ = copy.run(new Command.MoveOwnership(ownership, following, null));
+    report.accept("Rowan follows %s, which owns the store".formatted(String.join(",", urls)));
+  }
+
+  private StatusResponse checkNewSource(Member member) throws CommandException {
+    try {
+      return SourceChecks.checkServable(member, -1);
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(member + " doesn't answer: " + Member.describe(e), e);
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package dev.rowan.follow.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class LagTest {
+  private long copied = 10;
+  private Duration now = Duration.ZERO;
+  private final Lag lag = new Lag(() -> copied, () -> now.toNanos());
+
+  private void answerAt(int second, long revision) {
+    now = Duration.ofSeconds(second);
+    lag.asked();
+    lag.answered(revision);
+  }
+
+  @Test
+  void aCopyWithTheLastAnswerHasNoLag() {
+    answerAt(1, 10);
+    now = Duration.ofSeconds(2);
+
+    assertThat(lag.revisions()).isZero();
+    assertThat(lag.time()).isZero();
+  }
+
+  @Test
+  void theLagIsTheAgeOfTheOldestAnswerThatTheCopyLacks() {
+    answerAt(1, 20);
+    answerAt(2, 30);
+    answerAt(5, 40);
+    assertThat(lag.time()).hasSeconds(4);
+
+    copied = 25;
+
+    assertThat(lag.revisions()).isEqualTo(15);
+    assertThat(lag.time()).hasSeconds(3);
+  }
+
+  @Test
+  void aSilentSourceCountsFromTheFirstQuestionWithoutAnAnswer() {
+    answerAt(1, 10);
+    now = Duration.ofSeconds(2);
+    lag.asked();
+    now = Duration.ofSeconds(9);
+    lag.asked();
+
+    assertThat(lag.revisions()).isZero();
+    assertThat(lag.time()).hasSeconds(7);
+    assertThat(lag.lastAnswer()).isEqualTo("The source last answered 8 s ago, at revision 10");
+  }
+}
