@@ -437,7 +437,8 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("RemoteConsole")
         .and()
-        .haveNameNotMatching("dev\\.rowan\\.follow\\.\\w+\\.(Loop|EventCopier|Switch|DirectWrites)")
+        .haveNameNotMatching(
+            "dev\\.rowan\\.follow\\.\\w+\\.(Loop|EventCopier|Switch|ForcedSwitch|DirectWrites)")
         .should()
         .callMethodWhere(
             describe(

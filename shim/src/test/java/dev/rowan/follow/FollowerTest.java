@@ -10,6 +10,13 @@ import dev.rowan.base.etcd.Replies;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
+import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.follow.source.Member;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
@@ -42,6 +49,7 @@ import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.model.FollowRows;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -492,6 +500,64 @@ class FollowerTest {
         .ignoreExceptions()
         .until(() -> command(0, List.of("backup", "verify", archive)) != null);
     assertThat(follower.failure).isNotDone();
+  }
+
+  /** No snapshot reaches the revision, so the new copy never ends. */
+  private void markAsOvertaken(long compactRevision) throws LogException {
+    try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
+      MetaRow stored = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
+      var ownership = FollowRows.ownership(stored.blob()).toBuilder();
+      MetaRow row =
+          FollowRows.row(ownership.setOvertakenAt(compactRevision).setIncomplete(true).build());
+      Head head = log.head();
+      log.append(
+          new Batch(
+              7,
+              head.position(),
+              head.token(),
+              head.revision(),
+              head.compactRevision(),
+              List.of(),
+              List.of(row)));
+    }
+  }
+
+  @Test
+  void sourceServesDuringANewCopyAndForceThenNeedsASecondFlag() throws Exception {
+    Running source = source();
+    source.put("copied", "1");
+    follower().stop();
+    markAsOvertaken(100);
+    Running follower = follower();
+
+    long relayed = follower.put("relayed", "1");
+    assertThat(follower.get("relayed")).containsExactly("1");
+    assertThat(page(follower, "/health")).contains("true");
+    var cancelled = new CompletableFuture<WatchResponse>();
+    WatchGrpc.newStub(follower.channel)
+        .watch(
+            Replies.of(
+                response -> {
+                  if (response.getCanceled()) {
+                    cancelled.complete(response);
+                  }
+                },
+                cancelled::completeExceptionally))
+        .onNext(
+            WatchRequest.newBuilder()
+                .setCreateRequest(
+                    WatchCreateRequest.newBuilder().setKey(Member.ALL).setStartRevision(relayed))
+                .build());
+    assertThat(cancelled.join().getCompactRevision()).isEqualTo(100);
+    assertThat(run(1, follower, "--observe=0s")).contains("copying the source again");
+
+    source.stop();
+
+    assertThat(run(1, follower, "--force")).contains("ends at revision 2", "--accept-incomplete");
+    assertThat(run(0, follower, "--force", "--accept-incomplete")).contains("raised the revision");
+    assertThat(follower.get("copied")).containsExactly("1");
+    assertThat(follower.get("relayed")).isEmpty();
+    assertThat(follower.put("new", "1")).isGreaterThan(1_000_000_000);
   }
 
   @Test

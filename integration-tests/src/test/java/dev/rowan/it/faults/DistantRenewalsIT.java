@@ -2,7 +2,6 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.it.StreamSession.Received;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
@@ -11,6 +10,7 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.SlowLink;
+import dev.rowan.it.StreamSession.Received;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.io.IOException;

@@ -142,17 +142,18 @@ public final class SourcePoller {
   private Member.Position ask(Ownership ownership) throws InterruptedException {
     lag.asked();
     try {
-      Member inUse = source.ready(ownership);
-      if (inUse != null) {
+      Member chosen = source.chosen();
+      if (chosen != null) {
         try {
           return askCandidate(ownership);
-        } catch (StatusRuntimeException e) {
+        } catch (StatusRuntimeException | SourceLost e) {
           if (Member.needsLogin(e)) {
             throw e;
           }
+          // Another cluster may have got the address of a replaced member.
           log.atInfo()
-              .addKeyValue("url", inUse)
-              .addKeyValue("error", Member.describe(e))
+              .addKeyValue("url", chosen)
+              .addKeyValue("error", e instanceof SourceLost lost ? lost.reason : Member.describe(e))
               .log("a member of the source has failed");
         }
       }

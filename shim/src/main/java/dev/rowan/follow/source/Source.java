@@ -196,6 +196,12 @@ public final class Source implements AutoCloseable {
     return connect(member.etcd.endpoint(), ownership.getSourceClusterId());
   }
 
+  /** The member in use, even if it has not answered yet; null if there is none. */
+  public @Nullable Member chosen() {
+    Choice last = choice;
+    return last == null ? null : last.member;
+  }
+
   /** The verified member; null if there is none, or its connection is lost. */
   public @Nullable Member ready(Ownership ownership) {
     Choice last = choice;

@@ -21,9 +21,7 @@ import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.proto.rowanpb.SwitchRequest;
-import dev.rowan.store.LostWrites;
 import dev.rowan.store.model.FollowRows;
-import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.request.Command;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
@@ -31,7 +29,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -102,7 +99,9 @@ public final class Switch {
         if (FollowRows.owns(ownership)) {
           report.accept(status(ownership));
         } else if (request.getAction() == SwitchRequest.Action.FORCE) {
-          report.accept(force(ownership, request, cancelled));
+          report.accept(
+              new ForcedSwitch(copy, source, lag, copier, timing)
+                  .run(ownership, request, cancelled));
         } else {
           check(ownership, observe, report);
           boolean switches =
@@ -311,59 +310,6 @@ public final class Switch {
         .filter(fence -> fence != 0)
         .limit(ABANDONED_MAX)
         .toList();
-  }
-
-  private String force(Ownership ownership, SwitchRequest request, BooleanSupplier cancelled)
-      throws CommandException, InterruptedException {
-    Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
-    if (ownership.getPhase() == Ownership.Phase.FROZEN) {
-      var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
-      return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
-    }
-    StoppedSource.check(source, ownership, request.getAssumeStopped());
-    boolean incomplete = ownership.getIncomplete();
-    if (incomplete && !request.getAcceptIncomplete()) {
-      throw new CommandException(
-          ("the copy ends at revision %d, and may lack later writes that Rowan acknowledged while it"
-                  + " copied the source again. If the source has no newer backup, add"
-                  + " --accept-incomplete")
-              .formatted(copy.revision()));
-    }
-    do {
-      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
-      if (cancelled.getAsBoolean()) {
-        throw new CommandException("cancelled");
-      }
-    } while (copier.isBusy());
-    String lastAnswer = lag.lastAnswer();
-    LostWrites lostWrites = copy.store.lostWrites();
-    Optional<RevisionSkip> skip =
-        lostWrites == null
-            ? Optional.empty()
-            : Calls.await(
-                incomplete
-                    ? lostWrites.skipPast(Math.max(copy.revision(), ownership.getOvertakenAt()))
-                    : lostWrites.skipPossibleSwitch());
-    own.setTakeovers(ownership.getTakeovers() + 1)
-        .clearFence()
-        .clearOvertakenAt()
-        .clearIncomplete()
-        .clearSourceAuthenticates();
-    long taken =
-        copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
-    log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
-    String kept =
-        incomplete
-            ? ". It has raised the revision, and lacks the writes after its copy"
-            : skip.isPresent()
-                ? ". It has raised the revision, because a failover or a restore of its database may"
-                    + " have taken back an earlier switch and the writes after it"
-                : ", and has every write that it acknowledged";
-    return ("Rowan owns the store, since revision %d%s. %s."
-            + " May be missing: what clients wrote to the source directly after revision %d, and"
-            + " leases without keys that they were granted there in its last seconds. The source is"
-            + " not fenced: never start it again")
-        .formatted(taken, kept, lastAnswer, skip.map(RevisionSkip::from).orElse(taken));
   }
 
   private String freeze(Ownership ownership) throws CommandException, InterruptedException {

@@ -1,0 +1,95 @@
+package dev.rowan.follow.takeover;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.follow.copy.EventCopier;
+import dev.rowan.follow.copy.Lag;
+import dev.rowan.follow.copy.LocalCopy;
+import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Source;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.store.LostWrites;
+import dev.rowan.store.model.RevisionSkip;
+import dev.rowan.store.request.Command;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes the store the owner without a fence: {@code rowan switch --force}. Blocks. */
+record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, Timing timing) {
+  private static final Logger log = LoggerFactory.getLogger(ForcedSwitch.class);
+
+  /** Returns the report for the operator. */
+  String run(Ownership ownership, SwitchRequest request, BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
+    if (ownership.getPhase() == Ownership.Phase.FROZEN) {
+      var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
+      return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
+    }
+    StoppedSource.check(source, ownership, request.getAssumeStopped());
+    if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
+      throw new CommandException(
+          ("the copy ends at revision %d, and may lack later writes that Rowan acknowledged while it"
+                  + " copied the source again. If the source has no newer backup, add"
+                  + " --accept-incomplete")
+              .formatted(copy.revision()));
+    }
+    awaitLastEvents(cancelled);
+    String lastAnswer = lag.lastAnswer();
+    Optional<RevisionSkip> skip = skipUncopiedRevisions(ownership);
+    own.setTakeovers(ownership.getTakeovers() + 1)
+        .clearFence()
+        .clearOvertakenAt()
+        .clearIncomplete()
+        .clearSourceAuthenticates();
+    long taken =
+        copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
+    log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
+    return ("Rowan owns the store, since revision %d%s. %s."
+            + " May be missing: what clients wrote to the source directly after revision %d, and"
+            + " leases without keys that they were granted there in its last seconds. The source is"
+            + " not fenced: never start it again")
+        .formatted(
+            taken,
+            describeOwnWrites(ownership, skip.isPresent()),
+            lastAnswer,
+            skip.map(RevisionSkip::from).orElse(taken));
+  }
+
+  private void awaitLastEvents(BooleanSupplier cancelled)
+      throws CommandException, InterruptedException {
+    do {
+      TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
+      if (cancelled.getAsBoolean()) {
+        throw new CommandException("cancelled");
+      }
+    } while (copier.isBusy());
+  }
+
+  /** Raises the revision if this store's clients may have seen later ones than it has. */
+  private Optional<RevisionSkip> skipUncopiedRevisions(Ownership ownership)
+      throws InterruptedException {
+    LostWrites lostWrites = copy.store.lostWrites();
+    if (lostWrites == null) {
+      return Optional.empty();
+    }
+    return Calls.await(
+        ownership.getIncomplete()
+            ? lostWrites.skipPast(Math.max(copy.revision(), ownership.getOvertakenAt()))
+            : lostWrites.skipPossibleSwitch());
+  }
+
+  private static String describeOwnWrites(Ownership ownership, boolean skipped) {
+    if (ownership.getIncomplete()) {
+      return ". It has raised the revision, and lacks the writes after its copy";
+    }
+    return skipped
+        ? ". It has raised the revision, because a failover or a restore of its database may have"
+            + " taken back an earlier switch and the writes after it"
+        : ", and has every write that it acknowledged";
+  }
+}
