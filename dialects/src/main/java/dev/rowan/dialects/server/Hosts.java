@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -179,7 +180,7 @@ public final class Hosts implements AutoCloseable {
     CompletableFuture<?> replaced = nextChoice;
     Address current = chosen;
     if (current != null && !silent && all.contains(current)) {
-      CompletableFuture<Session> attempt = start(login, current);
+      CompletableFuture<Session> attempt = start(() -> login.at(current));
       // A login to a server that hangs must not outlast the choice of another one.
       CompletableFuture.anyOf(attempt, replaced).exceptionally(_ -> current).join();
       if (attempt.state() == Future.State.SUCCESS
@@ -249,7 +250,8 @@ public final class Hosts implements AutoCloseable {
     Session kept = null;
     electing.lock();
     try {
-      all.forEach(address -> attempts.computeIfAbsent(address, _ -> start(login, address)));
+      all.forEach(
+          address -> attempts.computeIfAbsent(address, _ -> start(() -> login.at(address))));
       Map<Address, Session> sessions = new LinkedHashMap<>();
       List<SQLException> failures = new ArrayList<>();
       await(attempts);
@@ -274,16 +276,20 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  private static CompletableFuture<Session> start(Login login, Address address) {
-    CompletableFuture<Session> attempt = new CompletableFuture<>();
+  private interface Query<T> {
+    T run() throws SQLException;
+  }
+
+  private static <T> CompletableFuture<T> start(Query<T> query) {
+    CompletableFuture<T> result = new CompletableFuture<>();
     THREADS.execute(() -> {
       try {
-        attempt.complete(login.at(address));
+        result.complete(query.run());
       } catch (SQLException | RuntimeException e) {
-        attempt.completeExceptionally(e);
+        result.completeExceptionally(e);
       }
     });
-    return attempt;
+    return result;
   }
 
   private static SQLException asSqlException(Throwable failure) {
@@ -320,31 +326,73 @@ public final class Hosts implements AutoCloseable {
     if (writable.isEmpty()) {
       return sessions.keySet().stream().findFirst().orElseThrow(() -> dialect.explain(failures));
     }
-    Map<Address, Candidate> candidates = new LinkedHashMap<>();
-    for (Address address : writable.size() > 1 ? writable : List.<Address>of()) {
-      candidates.put(address, dialect.examine(requireNonNull(sessions.get(address)).connection()));
+    if (writable.size() == 1) {
+      return install(writable.getFirst(), writable, Set.of());
     }
-    Address newest = candidates.isEmpty() ? writable.getFirst() : newest(candidates);
-    Candidate best = candidates.get(newest);
-    List<Address> equal =
-        best == null
-            ? writable
-            : current(
-                writable.stream()
-                    .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
-                    .toList(),
-                best,
-                sessions);
-    Address winner = equal.contains(newest) ? newest : equal.getFirst();
-    Set<Address> others =
-        writable.stream().filter(address -> !equal.contains(address)).collect(Collectors.toSet());
+    Map<Address, Candidate> candidates = examine(writable, sessions);
+    Address newest = newest(candidates);
+    Candidate best = requireNonNull(candidates.get(newest));
+    List<Address> same =
+        candidates.keySet().stream()
+            .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
+            .toList();
+    List<Address> equal = current(same, best, sessions);
+    Set<Address> others = new HashSet<>(candidates.keySet());
+    equal.forEach(others::remove);
+    return install(equal.contains(newest) ? newest : equal.getFirst(), writable, others);
+  }
+
+  /**
+   * Reads the stores of several servers at once. A member of a cluster is left out if it doesn't
+   * answer soon, as while a backup locks it. Any other server could be the newest primary.
+   */
+  private Map<Address, Candidate> examine(List<Address> writable, Map<Address, Session> sessions)
+      throws SQLException {
+    Map<Address, CompletableFuture<Candidate>> asked = new LinkedHashMap<>();
+    var clusterFound = new CompletableFuture<Void>();
+    for (Address address : writable) {
+      Connection connection = requireNonNull(sessions.get(address)).connection();
+      CompletableFuture<Candidate> answer = start(() -> dialect.examine(connection));
+      asked.put(address, answer);
+      var _ =
+          answer.thenAccept(candidate -> {
+            if (candidate.primary().fingerprint() == Primary.ANY) {
+              var _ =
+                  clusterFound.completeOnTimeout(null, OTHERS_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            }
+          });
+    }
+    var all = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new));
+    CompletableFuture.anyOf(all, clusterFound).exceptionally(_ -> all).join();
+    Map<Address, Candidate> candidates = new LinkedHashMap<>();
+    asked.forEach((address, answer) -> {
+      if (answer.state() == Future.State.SUCCESS) {
+        candidates.put(address, answer.resultNow());
+      }
+    });
+    boolean cluster =
+        candidates.values().stream().anyMatch(each -> each.primary().fingerprint() == Primary.ANY);
+    for (CompletableFuture<Candidate> answer : asked.values()) {
+      if (!cluster && answer.state() == Future.State.FAILED) {
+        throw asSqlException(answer.exceptionNow());
+      }
+    }
+    return candidates;
+  }
+
+  /**
+   * Makes a server the chosen one.
+   *
+   * @param others those of the writable addresses that lead to another server or cluster
+   */
+  private Address install(Address winner, List<Address> writable, Set<Address> others) {
     if (!rivals.containsAll(others)) {
       LOG.atWarn()
           .addKeyValue("primary", winner)
           .addKeyValue("others", others)
           .log("other database hosts accept writes too; stop them or make them read-only");
     }
-    aliases = Set.copyOf(equal);
+    aliases = writable.stream().filter(each -> !others.contains(each)).collect(Collectors.toSet());
     rivals = others;
     choose(winner);
     return winner;
