@@ -36,6 +36,10 @@ final class MysqlHosts implements Hosts.Dialect {
 
   private static final Pattern PORT = Pattern.compile(":[0-9]+$");
 
+  /** Used during an election, of which one runs at a time. */
+  private final ClusterMembers<Hosts.Address> cluster =
+      new ClusterMembers<>(Sql.mysql(), new MysqlErrors());
+
   @Override
   public @Nullable String name(String host) {
     return host.startsWith("/") ? null : PORT.matcher(host).replaceFirst("");
@@ -56,7 +60,7 @@ final class MysqlHosts implements Hosts.Dialect {
 
   @Override
   public Set<Hosts.Address> behind(Map<Hosts.Address, Connection> members) throws SQLException {
-    return new ClusterMembers(Sql.mysql(), new MysqlErrors()).behind(members);
+    return cluster.behind(members);
   }
 
   /** The members of a Galera or Group Replication cluster count as one server. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 record MysqlSettings(Map<String, String> variables) {
   private static final String VARIABLES =
       "SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'wsrep_on',"
-          + " 'group_replication_consistency')";
+          + " 'group_replication_consistency', 'group_replication_single_primary_mode')";
 
   private static final String GALERA_READY = "SHOW STATUS LIKE 'wsrep_ready'";
 
@@ -72,10 +72,24 @@ record MysqlSettings(Map<String, String> variables) {
     if (isGalera()) {
       set(connection, "wsrep_sync_wait = 1, SESSION wsrep_dirty_reads = 0");
     }
-    // The other values are at least as strict.
-    if ("EVENTUAL".equalsIgnoreCase(variables.get("group_replication_consistency"))) {
-      set(connection, "group_replication_consistency = 'BEFORE_ON_PRIMARY_FAILOVER'");
+    String consistency = groupConsistency();
+    if (consistency != null) {
+      set(connection, "group_replication_consistency = '" + consistency + "'");
     }
+  }
+
+  /** The level that Group Replication needs; null if the server's is at least as strict. */
+  @Nullable String groupConsistency() {
+    String level = variables.getOrDefault("group_replication_consistency", "");
+    // With several primaries there is no election that a transaction could wait for.
+    boolean elects = isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
+    boolean weak =
+        level.equalsIgnoreCase("EVENTUAL")
+            || (!elects && level.equalsIgnoreCase("BEFORE_ON_PRIMARY_FAILOVER"));
+    if (!weak) {
+      return null;
+    }
+    return elects ? "BEFORE_ON_PRIMARY_FAILOVER" : "BEFORE";
   }
 
   private static void set(Connection connection, String setting) throws SQLException {

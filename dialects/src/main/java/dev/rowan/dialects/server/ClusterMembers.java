@@ -10,11 +10,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +27,12 @@ import org.jspecify.annotations.Nullable;
  * A member keeps that ID when it is restarted outside its cluster, or bootstraps a second one.
  *
  * <p>It reads the newest head of every server, and then checks that each has those of the others.
+ * It remembers what a server lacked, so that it isn't used while the others are unreachable. One
+ * thread at a time calls it.
+ *
+ * @param <S> identifies a server
  */
-public final class ClusterMembers {
+public final class ClusterMembers<S> {
   /** Members of Group Replication apply each other's commits a moment later. */
   private static final int LOOKS_MAX = 3;
 
@@ -33,6 +40,9 @@ public final class ClusterMembers {
 
   private final Sql sql;
   private final ServerErrors errors;
+
+  /** For each server that was behind, the commits of one that was not. */
+  private final Map<S, Newest> lacked = new HashMap<>();
 
   /** The newest commits of a server. An idle store only has heartbeats. */
   private record Newest(long position, long token, @Nullable Timestamp heartbeat) {}
@@ -43,7 +53,10 @@ public final class ClusterMembers {
   }
 
   /** Returns the servers that lack a commit of another one: all of them if they have diverged. */
-  public <S> Set<S> behind(Map<S, Connection> servers) throws SQLException {
+  public Set<S> behind(Map<S, Connection> servers) throws SQLException {
+    if (servers.size() == 1 && Collections.disjoint(servers.keySet(), lacked.keySet())) {
+      return Set.of();
+    }
     Map<S, Newest> seen = new HashMap<>();
     for (var server : servers.entrySet()) {
       seen.put(server.getKey(), newest(server.getValue()));
@@ -52,11 +65,19 @@ public final class ClusterMembers {
     for (int look = 1; look <= LOOKS_MAX && !behind.isEmpty(); look++) {
       LockSupport.parkNanos(look == 1 ? 0 : LOOK_PAUSE.toNanos());
       for (S server : List.copyOf(behind)) {
-        if (hasAll(requireNonNull(servers.get(server)), seen.values())) {
+        List<Newest> required = new ArrayList<>(seen.values());
+        Optional.ofNullable(lacked.get(server)).ifPresent(required::add);
+        if (hasAll(requireNonNull(servers.get(server)), required)) {
           behind.remove(server);
+          lacked.remove(server);
         }
       }
     }
+    seen.forEach((server, newest) -> {
+      if (!behind.contains(server)) {
+        behind.forEach(other -> lacked.put(other, newest));
+      }
+    });
     return behind;
   }
 

@@ -327,7 +327,7 @@ public final class Hosts implements AutoCloseable {
       return sessions.keySet().stream().findFirst().orElseThrow(() -> dialect.explain(failures));
     }
     if (writable.size() == 1) {
-      return install(writable.getFirst(), writable, Set.of());
+      return install(current(writable, sessions).getFirst(), writable, Set.of());
     }
     Map<Address, Candidate> candidates = examine(writable, sessions);
     Address newest = newest(candidates);
@@ -336,7 +336,8 @@ public final class Hosts implements AutoCloseable {
         candidates.keySet().stream()
             .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
             .toList();
-    List<Address> equal = current(same, best, sessions);
+    List<Address> equal =
+        best.primary().fingerprint() == Primary.ANY ? current(same, sessions) : same;
     Set<Address> others = new HashSet<>(candidates.keySet());
     equal.forEach(others::remove);
     return install(equal.contains(newest) ? newest : equal.getFirst(), writable, others);
@@ -398,16 +399,20 @@ public final class Hosts implements AutoCloseable {
     return winner;
   }
 
-  /** Of the addresses that lead to one server or cluster, returns those that have all commits. */
-  private List<Address> current(List<Address> same, Candidate best, Map<Address, Session> sessions)
+  /** Of the members of one cluster, returns those that have all commits. */
+  private List<Address> current(List<Address> same, Map<Address, Session> sessions)
       throws SQLException {
-    if (same.size() == 1 || best.primary().fingerprint() != Primary.ANY) {
-      return same;
-    }
     Map<Address, Connection> members = new HashMap<>();
     same.forEach(
         address -> members.put(address, requireNonNull(sessions.get(address)).connection()));
     Set<Address> behind = dialect.behind(members);
+    if (same.size() == 1 && !behind.isEmpty()) {
+      choose(null);
+      throw new SQLException(
+          "%s lacks commits that another member of its cluster had. Let it rejoin the cluster. If the others are permanently lost, stop Rowan and run rowan bump"
+              .formatted(same.getFirst()),
+          UNAVAILABLE);
+    }
     if (behind.size() == same.size()) {
       throw unordered(same + " have the ID of one cluster, and different commits");
     }

@@ -22,6 +22,9 @@ final class MysqlClusterMembersTest {
   private final String one = Server.newDatabase();
   private final String other = Server.newDatabase();
 
+  private final ClusterMembers<String> cluster =
+      new ClusterMembers<>(Sql.mysql(), new MysqlErrors());
+
   @BeforeEach
   void createStores() throws LogException {
     Server.open(one).close();
@@ -38,8 +41,7 @@ final class MysqlClusterMembersTest {
   private Set<String> behind() throws SQLException {
     try (Connection first = Server.connect(one);
         Connection second = Server.connect(other)) {
-      return new ClusterMembers(Sql.mysql(), new MysqlErrors())
-          .behind(Map.of(one, first, other, second));
+      return cluster.behind(Map.of(one, first, other, second));
     }
   }
 
@@ -56,6 +58,18 @@ final class MysqlClusterMembersTest {
     append(one, 2, 7);
 
     assertThat(behind()).containsExactly(other);
+  }
+
+  @Test
+  void memberThatWasBehindStaysSoWithoutTheOthersUntilItHasTheirCommits() throws SQLException {
+    append(one, 2, 7);
+    assertThat(behind()).containsExactly(other);
+
+    try (Connection alone = Server.connect(other)) {
+      assertThat(cluster.behind(Map.of(other, alone))).containsExactly(other);
+      append(other, 2, 7);
+      assertThat(cluster.behind(Map.of(other, alone))).isEmpty();
+    }
   }
 
   @Test

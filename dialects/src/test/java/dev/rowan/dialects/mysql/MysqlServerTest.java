@@ -53,6 +53,27 @@ final class MysqlServerTest {
     assertThat(new MysqlSettings(Map.of(variable, other)).takesWrites()).isTrue();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "EVENTUAL, ON, BEFORE_ON_PRIMARY_FAILOVER",
+    "BEFORE_ON_PRIMARY_FAILOVER, ON,",
+    "EVENTUAL, OFF, BEFORE",
+    "BEFORE_ON_PRIMARY_FAILOVER, OFF, BEFORE",
+    "BEFORE_AND_AFTER, OFF,"
+  })
+  void groupMemberAppliesItsQueueBeforeItAnswers(
+      String level, String singlePrimary, String wanted) {
+    var settings =
+        new MysqlSettings(
+            Map.of(
+                "group_replication_consistency",
+                level,
+                "group_replication_single_primary_mode",
+                singlePrimary));
+
+    assertThat(settings.groupConsistency()).isEqualTo(wanted);
+  }
+
   @Test
   void outcomeIsUnknownOnlyWhereTheServerDidNotReject() {
     SQLException killed = new SQLException("killed", "70100", 1927);
