@@ -70,6 +70,9 @@ public final class Hosts implements AutoCloseable {
   /** Open connections to the standbys, so that a check needs no login. */
   private final Map<Address, Connection> probes = new ConcurrentHashMap<>();
 
+  /** Addresses that were chosen before. Their long calls continue unless the server has changed. */
+  private final Set<Address> left = ConcurrentHashMap.newKeySet();
+
   /** Null before the first election, and while primaries cannot be ordered. */
   private volatile @Nullable Address chosen;
 
@@ -207,6 +210,17 @@ public final class Hosts implements AutoCloseable {
   /** Whether the last attempt to connect has found no primary. */
   boolean isUnreachable() {
     return unreachable;
+  }
+
+  /**
+   * Notes that the chosen address leads to another server than the log has used. A call that still
+   * waits for the former one would keep its instance from recovering, so it is ended.
+   */
+  synchronized void serverChanged() {
+    left.stream()
+        .filter(address -> !address.equals(chosen))
+        .forEach(address -> AddressedSocket.closeAll(address.socketGroup()));
+    left.clear();
   }
 
   /** Notes that the chosen server didn't answer in time. */
@@ -467,8 +481,7 @@ public final class Hosts implements AutoCloseable {
       if (address != null) {
         LOG.atInfo().addKeyValue("host", address).log("another database host takes writes");
       }
-      // A call that waits for the former server would keep its instance from recovering.
-      AddressedSocket.closeAll(before.socketGroup());
+      left.add(before);
       Watch watching = watch;
       if (watching != null) {
         watching.changed.run();

@@ -93,6 +93,9 @@ public abstract class ServerConnections implements AutoCloseable {
     if (timedOut) {
       database.hosts().timedOut(committing);
     }
+    if (failure instanceof LogException.ServerChanged) {
+      database.hosts().serverChanged();
+    }
     boolean moved =
         timedOut
             || failure instanceof LogException.ServerChanged

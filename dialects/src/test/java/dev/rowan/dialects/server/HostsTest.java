@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.Timeline;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -12,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -31,37 +36,39 @@ final class HostsTest {
   }
 
   /** Every host accepts writes, and the queries of one of them fail or wait. */
+  private Hosts.Dialect dialect(long fingerprint, boolean waits) {
+    return new Hosts.Dialect() {
+      @Override
+      public @Nullable String name(String host) {
+        return null;
+      }
+
+      @Override
+      public boolean takesWrites(Connection connection) {
+        return true;
+      }
+
+      @Override
+      public Candidate examine(Connection connection) throws SQLException {
+        if (hosts.get(connection).equals(LOCKED)) {
+          if (waits) {
+            unlocked.join();
+          }
+          throw new SQLException("Lock wait timeout exceeded");
+        }
+        var primary = new Primary(fingerprint, new Timeline("", "one", ""), false);
+        return new Candidate(primary, null, null, false);
+      }
+
+      @Override
+      public SQLException explain(List<SQLException> failures) {
+        return failures.getFirst();
+      }
+    };
+  }
+
   private String elect(long fingerprint, boolean waits) throws SQLException {
-    var dialect =
-        new Hosts.Dialect() {
-          @Override
-          public @Nullable String name(String host) {
-            return null;
-          }
-
-          @Override
-          public boolean takesWrites(Connection connection) {
-            return true;
-          }
-
-          @Override
-          public Candidate examine(Connection connection) throws SQLException {
-            if (hosts.get(connection).equals(LOCKED)) {
-              if (waits) {
-                unlocked.join();
-              }
-              throw new SQLException("Lock wait timeout exceeded");
-            }
-            var primary = new Primary(fingerprint, new Timeline("", "one", ""), false);
-            return new Candidate(primary, null, null, false);
-          }
-
-          @Override
-          public SQLException explain(List<SQLException> failures) {
-            return failures.getFirst();
-          }
-        };
-    try (var election = new Hosts(List.of(LOCKED, "healthy"), dialect);
+    try (var election = new Hosts(List.of(LOCKED, "healthy"), dialect(fingerprint, waits));
         Connection chosen = election.connect(this::login).connection()) {
       return hosts.get(chosen);
     }
@@ -82,5 +89,32 @@ final class HostsTest {
   @Test
   void otherServerThatCannotBeReadMayBeTheNewestPrimary() {
     assertThatThrownBy(() -> elect(1, false)).hasMessageContaining("Lock wait");
+  }
+
+  @Test
+  void callToAFormerAddressIsEndedOnlyOnceTheServerHasChanged() throws IOException, SQLException {
+    List<Hosts.Address> asked = new CopyOnWriteArrayList<>();
+    try (var server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+        var election = new Hosts(List.of("one", "other"), dialect(1, false))) {
+      election.connect(address -> loginAt("one", address, asked)).connection().close();
+      try (var call = new AddressedSocket("127.0.0.1", asked.getFirst().socketGroup())) {
+        call.connect(new InetSocketAddress(server.getLocalPort()), 0);
+
+        election.connect(address -> loginAt("other", address, asked)).connection().close();
+
+        assertThat(call.isClosed()).isFalse();
+        election.serverChanged();
+        assertThat(call.isClosed()).isTrue();
+      }
+    }
+  }
+
+  private Hosts.Session loginAt(String running, Hosts.Address address, List<Hosts.Address> asked)
+      throws SQLException {
+    if (!address.host().equals(running)) {
+      throw new SQLException("refused");
+    }
+    asked.add(address);
+    return login(address);
   }
 }
