@@ -24,10 +24,12 @@ import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.request.Command;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.util.HashMap;
@@ -39,6 +41,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
@@ -64,6 +67,9 @@ final class SimulatedOperator {
 
   private volatile long compactRevision;
   private int nextMember = 3;
+
+  /** The source's revision when a lifted fence was raised again, by the fence. */
+  private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
   SimulatedOperator(SimulatedTakeover history, SplittableRandom random, Set<String> seen) {
     this.history = history;
@@ -105,6 +111,11 @@ final class SimulatedOperator {
         : recorded.subMap(after, false, compacted, false).values().stream()
             .flatMap(List::stream)
             .toList();
+  }
+
+  /** The revision at which a fenced source must stay. While it is disarmed, its leases expire. */
+  long fencedRevision(Ownership owner) {
+    return refenced.getOrDefault(owner.getFence(), owner.getTakenRevision());
   }
 
   void act() throws Exception {
@@ -235,6 +246,7 @@ final class SimulatedOperator {
   /** A maintenance job disarms all alarms, at a moment when no client writes to the source. */
   private void disarmAlarms() {
     Served source = history.source();
+    history.checkOneWriter();
     history.directCalls.writeLock().lock();
     try {
       for (AlarmMember alarm : source.store.alarms()) {
@@ -249,6 +261,8 @@ final class SimulatedOperator {
       history.await(
           "the fence",
           () -> source.store.alarms().stream().anyMatch(alarm -> alarm.getMemberID() == fence));
+      var _ = source.store.submit(new Command.ListLeases()).join(); // the alarm's batch is published
+      refenced.put(fence, source.store.view().revision());
     } finally {
       history.directCalls.writeLock().unlock();
     }

@@ -245,12 +245,12 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  private void checkOneWriter() {
+  void checkOneWriter() {
     Ownership now = ownership;
     Store source = source().store;
     if (FollowRows.owns(now) && !sourceLost && now.equals(ownership)) {
       boolean fenced = source.alarms().stream().anyMatch(a -> a.getMemberID() == now.getFence());
-      if (!fenced || rivalOwns || source.view().revision() != now.getTakenRevision()) {
+      if (!fenced || rivalOwns || source.view().revision() != operator.fencedRevision(now)) {
         promises.broken(
             "two stores are writable: the source is at %d with %s, the follower has %s"
                 .formatted(source.view().revision(), source.alarms(), now));
