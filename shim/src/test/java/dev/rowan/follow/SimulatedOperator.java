@@ -261,7 +261,8 @@ final class SimulatedOperator {
       history.await(
           "the fence",
           () -> source.store.alarms().stream().anyMatch(alarm -> alarm.getMemberID() == fence));
-      var _ = source.store.submit(new Command.ListLeases()).join(); // the alarm's batch is published
+      var _ =
+          source.store.submit(new Command.ListLeases()).join(); // the alarm's batch is published
       refenced.put(fence, source.store.view().revision());
     } finally {
       history.directCalls.writeLock().unlock();

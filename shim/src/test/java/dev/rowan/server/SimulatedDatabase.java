@@ -39,6 +39,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -194,6 +195,12 @@ final class SimulatedDatabase {
     /** Whether the answer to the next append is lost, and all connections with it. */
     volatile boolean losesAnswer;
 
+    /** Whether all connections are lost after a page that isn't the last one of its read. */
+    volatile boolean losesNextPage;
+
+    /** Delays the recovery of this process. */
+    volatile BooleanSupplier mayInspect = () -> true;
+
     /** The process is killed right after it has made so many appends of a recovery. */
     final AtomicInteger appendsUntilKill = new AtomicInteger(Integer.MAX_VALUE);
 
@@ -303,6 +310,9 @@ final class SimulatedDatabase {
 
     @Override
     public Inspected inspect() throws LogException {
+      if (!mayInspect.getAsBoolean()) {
+        throw new LogException.Unavailable("no connection yet", new IOException());
+      }
       Server server = server(Primary.ANY);
       Tables tables = server.tables();
       inspections.incrementAndGet();
@@ -359,6 +369,10 @@ final class SimulatedDatabase {
       var page = new ChangesPage(known, tables.head(), 3, tables.prunedRevision, 0);
       for (LogRow row : tables.rows.tailMap(RowId.last(known.revision()), false).values()) {
         if (!page.add(row)) {
+          if (losesNextPage) {
+            losesNextPage = false;
+            cutOff = true;
+          }
           return page.endEarly();
         }
       }

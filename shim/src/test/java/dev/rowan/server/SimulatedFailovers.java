@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -56,6 +57,7 @@ final class SimulatedFailovers implements AutoCloseable {
   enum Fault {
     PROMOTION,
     PROMOTION_WITH_LOST_ANSWER,
+    PROMOTION_DURING_A_READ,
     PROMOTION_WITH_KILL,
     PROMOTION_WITH_PARTITION,
     KILL_DURING_REPLAY,
@@ -173,11 +175,14 @@ final class SimulatedFailovers implements AutoCloseable {
     switch (fault) {
       case PROMOTION -> promoteSafely(lag);
       case PROMOTION_WITH_LOST_ANSWER -> {
+        // Nobody could replay a part of a longer batch that another server has read.
+        until(clients::haveAnswers);
         victim.log().losesAnswer = true;
         clients.create(channel(victim));
         until(() -> victim.log().cutOff);
         promoteSafely(lag);
       }
+      case PROMOTION_DURING_A_READ -> promoteDuringRead(victim);
       case PROMOTION_WITH_KILL -> {
         victim.kill();
         replace(fail().promoted(lag));
@@ -251,6 +256,27 @@ final class SimulatedFailovers implements AutoCloseable {
     } else {
       replace(next);
     }
+  }
+
+  /** A server has published some revisions of another one, but doesn't know their batches yet. */
+  private void promoteDuringRead(SupervisedServer reader) {
+    settle();
+    SupervisedServer writer = pick(servers);
+    if (!writer.equals(reader)) {
+      reader.log().cutOff = true;
+      for (int i = 0; i < 6; i++) {
+        clients.create(channel(writer));
+        until(clients::haveAnswers);
+      }
+      reader.log().losesNextPage = true;
+      reader.log().cutOff = false;
+      until(() -> reader.log().cutOff);
+      AtomicInteger inspections = reader.log().inspections;
+      int decided = inspections.get() + 2;
+      writer.log().mayInspect = () -> inspections.get() > decided;
+    }
+    promoteSafely(random.nextInt(3, 8));
+    writer.log().mayInspect = () -> true;
   }
 
   private Set<String> registrations() {

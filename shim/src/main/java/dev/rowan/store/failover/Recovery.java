@@ -278,7 +278,12 @@ final class Recovery {
   }
 
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
-    boolean ahead = missing.stream().allMatch(each -> each.position() > now.head().position());
+    // An instance in the middle of a long read has later revisions, but no later position yet.
+    Head head = now.head();
+    boolean ahead =
+        missing.stream()
+            .allMatch(
+                each -> each.position() > head.position() || each.revision() > head.revision());
     boolean awaited =
         isPromotion(before)
             ? ahead && (config.replays() || missing.isEmpty())
