@@ -113,7 +113,7 @@ final class SuitesTest {
   void testsAwaitConditionsAndNotTheClock() {
     assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
         .containsExactlyInAnyOrder(
-            "FaultyCalls.java", "Faults.java", "TcpProxy.java", "Caller.java");
+            "FaultyCalls.java", "Faults.java", "TcpProxy.java", "SlowLink.java", "Caller.java");
     assertThat(
             matching(
                 "\\.until\\(\\s*\\(\\) ->\\s*(System\\.(nanoTime|currentTimeMillis)|Instant\\.now|since\\()"))
