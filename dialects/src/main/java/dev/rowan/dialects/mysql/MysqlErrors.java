@@ -99,6 +99,11 @@ final class MysqlErrors implements ServerErrors {
   }
 
   @Override
+  public boolean isLockedOut(SQLException e) {
+    return code(e) == 1205;
+  }
+
+  @Override
   public boolean isTableMissing(SQLException e) {
     return code(e) == TABLE_MISSING;
   }

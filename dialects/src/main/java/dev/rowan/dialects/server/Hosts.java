@@ -91,6 +91,9 @@ public final class Hosts implements AutoCloseable {
   /** Whether a commit has, which is a reason to prefer an equal server. */
   private volatile boolean stalled;
 
+  /** Whether a lock has, which is a reason to prefer another member, but never a replica. */
+  private volatile boolean locked;
+
   private volatile boolean unreachable;
   private volatile long electedNanos = System.nanoTime();
   private volatile long checkedNanos = System.nanoTime();
@@ -231,6 +234,12 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
+  /** Notes that a statement has waited too long for a lock, such as that of a backup. */
+  void lockedOut() {
+    silent = true;
+    locked = true;
+  }
+
   private List<Address> addresses() {
     List<Address> all = new ArrayList<>();
     for (String host : hosts) {
@@ -283,6 +292,7 @@ public final class Hosts implements AutoCloseable {
     } finally {
       silent = false;
       stalled = false;
+      locked = false;
       electedNanos = System.nanoTime();
       electing.unlock();
       Session used = kept;
@@ -354,7 +364,10 @@ public final class Hosts implements AutoCloseable {
         best.primary().fingerprint() == Primary.ANY ? current(same, sessions) : same;
     Set<Address> others = new HashSet<>(candidates.keySet());
     equal.forEach(others::remove);
-    return install(equal.contains(newest) ? newest : equal.getFirst(), writable, others);
+    boolean keeps = equal.contains(newest) && !(locked && newest.equals(chosen));
+    Address another =
+        equal.stream().filter(each -> !each.equals(newest)).findFirst().orElse(newest);
+    return install(keeps ? newest : another, writable, others);
   }
 
   /**

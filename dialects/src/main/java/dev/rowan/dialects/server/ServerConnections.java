@@ -90,14 +90,19 @@ public abstract class ServerConnections implements AutoCloseable {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       timedOut |= cause instanceof SocketTimeoutException;
     }
+    boolean locked =
+        failure.getCause() instanceof SQLException e && database.errors().isLockedOut(e);
     if (timedOut) {
       database.hosts().timedOut(committing);
+    } else if (locked) {
+      database.hosts().lockedOut();
     }
     if (failure instanceof LogException.ServerChanged) {
       database.hosts().serverChanged();
     }
     boolean moved =
         timedOut
+            || locked
             || failure instanceof LogException.ServerChanged
             || (failure.getCause() instanceof SQLException cause
                 && database.errors().isReadOnly(cause));

@@ -20,6 +20,13 @@ public interface ServerErrors {
   /** Whether the server takes no writes. */
   boolean isReadOnly(SQLException e);
 
+  /**
+   * Whether a statement waited too long for a lock that other members of a cluster may not have.
+   */
+  default boolean isLockedOut(SQLException e) {
+    return false;
+  }
+
   boolean isTableMissing(SQLException e);
 
   /** Whether a connection failed because the database doesn't exist. */

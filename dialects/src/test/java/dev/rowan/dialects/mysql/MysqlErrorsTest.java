@@ -33,6 +33,7 @@ final class MysqlErrorsTest {
   @ValueSource(ints = {1205, 1040, 1041, 1203, 4151})
   void whatTheServerRejectsWasNotAppended(int code) {
     assertThat(ERRORS.isRetryable(said(code))).isFalse();
+    assertThat(ERRORS.isLockedOut(said(code))).isEqualTo(code == 1205);
     assertThat(ERRORS.translateAppend(said(code), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }

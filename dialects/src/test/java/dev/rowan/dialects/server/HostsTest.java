@@ -117,4 +117,17 @@ final class HostsTest {
     asked.add(address);
     return login(address);
   }
+
+  @Test
+  void clusterMemberWhoseLockTimedOutIsLeftForAnother() throws SQLException {
+    try (var election = new Hosts(List.of("one", "other"), dialect(Primary.ANY, false))) {
+      election.connect(this::login).connection().close();
+
+      election.lockedOut();
+
+      try (Connection chosen = election.connect(this::login).connection()) {
+        assertThat(hosts.get(chosen)).isEqualTo("other");
+      }
+    }
+  }
 }
