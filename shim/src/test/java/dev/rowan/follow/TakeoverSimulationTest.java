@@ -12,8 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,6 +40,7 @@ class TakeoverSimulationTest {
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void noTwoStoresAreWritableAndNoAcknowledgedWriteIsLost() {
     long first = Seed.get();
     Set<String> seen = ConcurrentHashMap.newKeySet();

@@ -15,9 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -43,6 +45,7 @@ class FailoverSimulationTest {
   private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
   @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void noRevisionIsReusedAndSurvivingInstancesLoseNoWrite() {
     long first = Seed.get();
     try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
