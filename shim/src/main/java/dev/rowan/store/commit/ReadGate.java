@@ -22,8 +22,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Delays linearizable reads until this instance has every write that was acknowledged before they
@@ -34,8 +32,6 @@ import org.slf4j.LoggerFactory;
  * that it came from.
  */
 public final class ReadGate implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(ReadGate.class);
-
   /** Pause before a database that failed is asked again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
