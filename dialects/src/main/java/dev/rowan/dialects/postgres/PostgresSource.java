@@ -113,10 +113,4 @@ final class PostgresSource extends ServerSource {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("the server lacks a setting");
     }
   }
-
-  /** A stop doesn't wait for connections that are being made. */
-  @Override
-  public int getLoginTimeout() {
-    return 0;
-  }
 }

@@ -10,23 +10,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes connections to a server, in the form that the pool and Flyway need. Any thread. */
 public abstract class ServerSource implements DataSource {
-  /** Doesn't limit logins: within this time the pool expects one host, not all, to be tried. */
-  private volatile int loginTimeoutSeconds;
-
   @Override
   public final Connection getConnection(String user, String password) throws SQLException {
     throw new SQLFeatureNotSupportedException("the endpoint has the login");
   }
 
+  /** Doesn't limit logins: within this time the pool expects one host, not all, to be tried. */
   @Override
-  public final void setLoginTimeout(int seconds) {
-    loginTimeoutSeconds = seconds;
-  }
+  public final void setLoginTimeout(int seconds) {}
 
-  /** When the pool is closed, it waits this long for a connection that is being made. */
+  /** A pool that is closed would wait this long for a login, also at a server that hangs. */
   @Override
-  public int getLoginTimeout() {
-    return loginTimeoutSeconds;
+  public final int getLoginTimeout() {
+    return 0;
   }
 
   @Override
