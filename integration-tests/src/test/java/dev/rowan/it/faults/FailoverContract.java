@@ -44,8 +44,12 @@ abstract class FailoverContract {
     database.close();
   }
 
-  /** Puts a key that is its own value, and retries until the server accepts it. */
+  /**
+   * Puts a key that is its own value, and retries until the server accepts it. It waits for a
+   * recovery with a read, because a put that times out may be applied nevertheless.
+   */
   static long put(Server server, String key) {
+    var _ = keys(server);
     try (Client client = server.client()) {
       return await()
           .ignoreException(StatusRuntimeException.class)
