@@ -60,4 +60,32 @@ public interface FillingContract extends LogFixture {
 
     assertThat(log().head()).isEqualTo(batches().head());
   }
+
+  @Test
+  default void fillingAfterAGapKeepsTheHistoryAndMakesReadersLoadTheLog() throws LogException {
+    LogRow moved = batches().put("a", "2");
+    LogRow kept = batches().put("a", "3");
+    log().append(batches().next(List.of(moved, kept)));
+    log().append(batches().compact(3));
+    History history = log().keepHistory(List.of());
+    history.move(new long[] {moved.id()}, new long[] {3});
+    Head outdated = log().head();
+    log().append(batches().withMeta(LEASE));
+    Head base = log().head();
+    History.State before = history.state();
+    LogRow later = new LogRow(RowId.of(15, 2), kept.key(), LEASE.id(), 2, 9, 0);
+    MetaRow changed = new MetaRow(LEASE.bucket(), LEASE.id(), LEASE.id());
+    assertThatThrownBy(() -> log().fillAfter(outdated)).isInstanceOf(LogException.Conflict.class);
+
+    try (Filling filling = log().fillAfter(base)) {
+      filling.add(List.of(later), List.of(changed));
+      filling.finish(20, 20, 20);
+    }
+
+    assertThat(history.state()).isEqualTo(before);
+    assertThat(history.rows(new long[] {moved.id()})).containsExactly(moved);
+    assertThatThrownBy(() -> log().changesSince(base, 10)).isInstanceOf(LogException.Pruned.class);
+    assertThat(Scanned.from(log()))
+        .isEqualTo(new Scanned(log().head(), List.of(changed), List.of(kept, later)));
+  }
 }

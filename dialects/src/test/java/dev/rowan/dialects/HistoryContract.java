@@ -86,30 +86,6 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void fillingAfterAGapKeepsTheHistoryAndMakesReadersLoadTheLog() throws LogException {
-    History history = moveAll();
-    MetaRow lease = new MetaRow("lease", bytes("1"), bytes("old"));
-    Head outdated = log().head();
-    log().append(batches().withMeta(lease));
-    Head base = log().head();
-    History.State before = history.state();
-    LogRow later = new LogRow(RowId.of(15, 2), bytes("a"), bytes("a15"), 2, 9, 0);
-    MetaRow changed = new MetaRow("lease", bytes("1"), bytes("new"));
-    assertThatThrownBy(() -> log().fillAfter(outdated)).isInstanceOf(LogException.Conflict.class);
-
-    try (Filling filling = log().fillAfter(base)) {
-      filling.add(List.of(later), List.of(changed));
-      filling.finish(20, 20, 20);
-    }
-
-    assertThat(history.state()).isEqualTo(before);
-    assertThat(history.at(3, ALL, 10).rows()).containsExactly(bare(2), bare(3));
-    assertThatThrownBy(() -> log().changesSince(base, 10)).isInstanceOf(LogException.Pruned.class);
-    assertThat(Scanned.from(log()))
-        .isEqualTo(new Scanned(log().head(), List.of(changed), List.of(row(5), row(8), later)));
-  }
-
-  @Test
   default void rowIsTheStateOfItsKeyUntilItsEnd() throws LogException {
     History history = moveAll();
 
