@@ -104,7 +104,8 @@ final class StoredFormatsIT {
     try (Server server =
         Embedded.over(
             "sqlite://" + folder.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
-      assertThat(Embedded.output("switch", "--force", endpoints(server)))
+      // That version stored no members, so a refused URL doesn't prove that all are stopped.
+      assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
           .contains("Rowan owns the store, since revision 3");
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
       assertThat(Tools.etcdctl(server, "lease", "timetolive", "4d", "--keys"))
