@@ -129,6 +129,8 @@ public final class SourceKeeper {
   private void catchUp(Member member, Ownership seen) throws InterruptedException {
     if (!FollowRows.isOvertaken(seen)) {
       Calls.await(copy.reach(seen, member.revision()));
+      // Grants and revocations have no events.
+      new SourceLeases(copy, member).copyAll(seen, false);
       if (copy.update(seen, Ownership.Builder::clearIncomplete)) {
         log.info("the copy has caught up, and serves the reads again");
       }
