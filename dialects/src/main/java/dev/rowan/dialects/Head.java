@@ -37,9 +37,14 @@ public record Head(long position, long revision, long compactRevision, long toke
         clusterId);
   }
 
+  /** Whether both heads end with the same batch. */
+  public boolean isSameAs(Head other) {
+    return position == other.position && token == other.token;
+  }
+
   /** Rejects a log that has left the head from which a filling was to continue. */
   public void checkAt(Head base) throws LogException.Conflict {
-    if (position != base.position || token != base.token) {
+    if (!isSameAs(base)) {
       throw new LogException.Conflict("an instance of Rowan has written to it meanwhile");
     }
   }

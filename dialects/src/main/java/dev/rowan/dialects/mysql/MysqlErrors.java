@@ -13,6 +13,7 @@ final class MysqlErrors implements ServerErrors {
   static final int NULL_REFUSED = 1048;
   private static final int TABLE_MISSING = 1146;
   private static final int PACKET_TOO_LARGE = 1153;
+  private static final int LOCK_WAIT_TIMEOUT = 1205;
   private static final int ENTRY_TOO_LARGE = 8025;
 
   /** The file system's error ENOSPC, as the servers' messages name it. */
@@ -100,7 +101,7 @@ final class MysqlErrors implements ServerErrors {
 
   @Override
   public boolean isLockedOut(SQLException e) {
-    return code(e) == 1205;
+    return code(e) == LOCK_WAIT_TIMEOUT;
   }
 
   @Override

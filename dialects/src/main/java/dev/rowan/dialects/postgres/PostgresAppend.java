@@ -44,14 +44,18 @@ final class PostgresAppend {
       """
           .formatted(PostgresHosts.FINGERPRINT);
 
+  static final String REPLACE_META =
+      "ON CONFLICT (bucket, id) DO UPDATE SET blob = EXCLUDED.blob, position = EXCLUDED.position";
+
   private static final String META =
       """
       , changed AS (
         INSERT INTO {meta} (bucket, id, blob, position)
         SELECT m.*, moved.position + ? FROM moved, unnest(?::text[], ?::bytea[], ?::bytea[]) m
-        ON CONFLICT (bucket, id) DO UPDATE SET blob = EXCLUDED.blob, position = EXCLUDED.position
+        %s
       )
-      """;
+      """
+          .formatted(REPLACE_META);
 
   private static final String TIME =
       """

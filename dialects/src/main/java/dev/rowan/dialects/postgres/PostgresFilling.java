@@ -20,8 +20,8 @@ final class PostgresFilling extends ServerFilling {
 
   private static final String META =
       "INSERT INTO {meta} (bucket, id, blob, position)"
-          + " SELECT m.*, ? FROM unnest(?::text[], ?::bytea[], ?::bytea[]) m"
-          + " ON CONFLICT (bucket, id) DO UPDATE SET blob = EXCLUDED.blob, position = EXCLUDED.position";
+          + " SELECT m.*, ? FROM unnest(?::text[], ?::bytea[], ?::bytea[]) m "
+          + PostgresAppend.REPLACE_META;
 
   private static final String PRUNED =
       "UPDATE {store} SET pruned_revision = greatest(pruned_revision, ?)";

@@ -43,17 +43,24 @@ public record Candidate(
   public static Candidate read(
       Connection connection, Sql sql, ServerErrors errors, Primary primary, boolean numbered)
       throws SQLException {
-    try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEARTBEAT);
-        ResultSet result = select.executeQuery()) {
-      Timestamp heartbeat = result.next() ? result.getTimestamp(1) : null;
+    try {
+      LocalDateTime heartbeat = newestHeartbeat(connection, sql);
       Epoch epoch = Epoch.in(StoreSummary.meta(connection, sql, List.of(RewindableLog.BUCKET)));
-      return new Candidate(
-          primary, epoch, heartbeat == null ? null : heartbeat.toLocalDateTime(), numbered);
+      return new Candidate(primary, epoch, heartbeat, numbered);
     } catch (SQLException e) {
       if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {
         return new Candidate(primary, null, null, numbered);
       }
       throw e;
+    }
+  }
+
+  static @Nullable LocalDateTime newestHeartbeat(Connection connection, Sql sql)
+      throws SQLException {
+    try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEARTBEAT);
+        ResultSet result = select.executeQuery()) {
+      Timestamp heartbeat = result.next() ? result.getTimestamp(1) : null;
+      return heartbeat == null ? null : heartbeat.toLocalDateTime();
     }
   }
 

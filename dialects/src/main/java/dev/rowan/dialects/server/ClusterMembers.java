@@ -8,8 +8,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
 import java.time.Duration;
+import java.time.LocalDateTime;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -45,7 +45,7 @@ public final class ClusterMembers<S> {
   private final Map<S, Newest> lacked = new HashMap<>();
 
   /** The newest commits of a server. An idle store only has heartbeats. */
-  private record Newest(long position, long token, @Nullable Timestamp heartbeat) {}
+  private record Newest(long position, long token, @Nullable LocalDateTime heartbeat) {}
 
   public ClusterMembers(Sql sql, ServerErrors errors) {
     this.sql = sql;
@@ -92,8 +92,8 @@ public final class ClusterMembers<S> {
     return true;
   }
 
-  private static boolean isOlder(@Nullable Timestamp own, @Nullable Timestamp other) {
-    return own != null && other != null && own.toInstant().isBefore(other.toInstant());
+  private static boolean isOlder(@Nullable LocalDateTime own, @Nullable LocalDateTime other) {
+    return own != null && other != null && own.isBefore(other);
   }
 
   /** A position that the server has forgotten is far behind its head. */
@@ -101,9 +101,11 @@ public final class ClusterMembers<S> {
     if (own.position <= other.position) {
       return false;
     }
-    try (PreparedStatement select = sql.prepare(server, Rendered.HEADS_AFTER, other.position - 1);
-        ResultSet heads = select.executeQuery()) {
-      return heads.next() && (heads.getLong(1) > other.position || heads.getLong(4) == other.token);
+    try (PreparedStatement select = sql.prepare(server, Rendered.HEADS_AFTER, other.position - 1)) {
+      select.setMaxRows(1);
+      try (ResultSet next = select.executeQuery()) {
+        return next.next() && (next.getLong(1) > other.position || next.getLong(4) == other.token);
+      }
     }
   }
 
@@ -111,13 +113,10 @@ public final class ClusterMembers<S> {
     if (server.getCatalog() == null || server.getCatalog().isEmpty()) {
       return new Newest(0, 0, null);
     }
-    try (PreparedStatement selectHead = sql.prepare(server, Rendered.NEWEST_HEAD);
-        PreparedStatement selectHeartbeat = sql.prepare(server, Rendered.NEWEST_HEARTBEAT);
-        ResultSet head = selectHead.executeQuery();
-        ResultSet heartbeat = selectHeartbeat.executeQuery()) {
-      Timestamp time = heartbeat.next() ? heartbeat.getTimestamp(1) : null;
+    try (PreparedStatement select = sql.prepare(server, Rendered.NEWEST_HEAD);
+        ResultSet head = select.executeQuery()) {
       return head.next()
-          ? new Newest(head.getLong(1), head.getLong(4), time)
+          ? new Newest(head.getLong(1), head.getLong(4), Candidate.newestHeartbeat(server, sql))
           : new Newest(0, 0, null);
     } catch (SQLException e) {
       if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {

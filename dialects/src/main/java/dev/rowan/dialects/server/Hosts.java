@@ -2,16 +2,12 @@ package dev.rowan.dialects.server;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.rowan.dialects.failover.Primary;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * thread.
  *
  * <p>An election asks all addresses at once, and takes the newest of those that accept writes
- * ({@link Candidate}). If they cannot be ordered, none is used. An election runs when the chosen
+ * ({@link Ranking}). If they cannot be ordered, none is used. An election runs when the chosen
  * server fails or stalls, when its name loses its address, and when another server accepts writes.
  * The drivers' own lists of hosts take the first server that answers, which may be a former
  * primary.
@@ -50,13 +46,10 @@ public final class Hosts implements AutoCloseable {
   private static final Duration RIVAL_PERIOD = Duration.ofSeconds(5);
 
   /** How long an election waits for other servers once one accepts writes. */
-  private static final Duration OTHERS_WAIT = Duration.ofSeconds(2);
+  static final Duration OTHERS_WAIT = Duration.ofSeconds(2);
 
   /** The same for a server that has timed out. */
   private static final Duration STALLED_WAIT = Duration.ofMillis(300);
-
-  /** The state of a connection that cannot be established, for which a start waits. */
-  private static final String UNAVAILABLE = "08001";
 
   private static final Executor THREADS =
       task -> Thread.ofVirtual().name("rowan-hosts").start(task);
@@ -88,10 +81,10 @@ public final class Hosts implements AutoCloseable {
   /** Whether a call of the chosen server has timed out since the last election. */
   private volatile boolean silent;
 
-  /** Whether a commit has, which is a reason to prefer an equal server. */
+  /** Whether that call was a commit. */
   private volatile boolean stalled;
 
-  /** Whether a lock has, which is a reason to prefer another member, but never a replica. */
+  /** Whether that call waited for a lock. */
   private volatile boolean locked;
 
   private volatile boolean unreachable;
@@ -300,11 +293,11 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  private interface Query<T> {
+  interface Query<T> {
     T run() throws SQLException;
   }
 
-  private static <T> CompletableFuture<T> start(Query<T> query) {
+  static <T> CompletableFuture<T> start(Query<T> query) {
     CompletableFuture<T> result = new CompletableFuture<>();
     THREADS.execute(() -> {
       try {
@@ -316,7 +309,7 @@ public final class Hosts implements AutoCloseable {
     return result;
   }
 
-  private static SQLException asSqlException(Throwable failure) {
+  static SQLException asSqlException(Throwable failure) {
     return failure instanceof SQLException e ? e : new SQLException(failure.toString(), failure);
   }
 
@@ -340,148 +333,33 @@ public final class Hosts implements AutoCloseable {
     awaited.forEach(CompletableFuture::join);
   }
 
+  /** Chooses the best server that accepts writes. Without one, it returns any that has answered. */
   private Address winner(Map<Address, Session> sessions, List<SQLException> failures)
       throws SQLException {
-    List<Address> writable =
-        sessions.keySet().stream()
-            .filter(address -> requireNonNull(sessions.get(address)).takesWrites())
-            .sorted(Comparator.comparingInt(this::preference))
-            .toList();
-    if (writable.isEmpty()) {
+    var ranking = new Ranking(dialect, sessions, new Ranking.Incumbent(chosen, stalled, locked));
+    if (ranking.writable().isEmpty()) {
       return sessions.keySet().stream().findFirst().orElseThrow(() -> dialect.explain(failures));
     }
-    if (writable.size() == 1) {
-      return install(current(writable, sessions).getFirst(), writable, Set.of());
+    Ranking.Result result;
+    try {
+      result = ranking.decide();
+    } catch (Ranking.Undecided e) {
+      choose(null);
+      throw e;
     }
-    Map<Address, Candidate> candidates = examine(writable, sessions);
-    Address newest = newest(candidates);
-    Candidate best = requireNonNull(candidates.get(newest));
-    List<Address> same =
-        candidates.keySet().stream()
-            .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
-            .toList();
-    List<Address> equal =
-        best.primary().fingerprint() == Primary.ANY ? current(same, sessions) : same;
-    Set<Address> others = new HashSet<>(candidates.keySet());
-    equal.forEach(others::remove);
-    boolean keeps = equal.contains(newest) && !(locked && newest.equals(chosen));
-    Address another =
-        equal.stream().filter(each -> !each.equals(newest)).findFirst().orElse(newest);
-    return install(keeps ? newest : another, writable, others);
-  }
-
-  /**
-   * Reads the stores of several servers at once. A member of a cluster is left out if it doesn't
-   * answer soon, as while a backup locks it. Any other server could be the newest primary.
-   */
-  private Map<Address, Candidate> examine(List<Address> writable, Map<Address, Session> sessions)
-      throws SQLException {
-    Map<Address, CompletableFuture<Candidate>> asked = new LinkedHashMap<>();
-    var clusterFound = new CompletableFuture<Void>();
-    for (Address address : writable) {
-      Connection connection = requireNonNull(sessions.get(address)).connection();
-      CompletableFuture<Candidate> answer = start(() -> dialect.examine(connection));
-      asked.put(address, answer);
-      var _ =
-          answer.thenAccept(candidate -> {
-            if (candidate.primary().fingerprint() == Primary.ANY) {
-              var _ =
-                  clusterFound.completeOnTimeout(null, OTHERS_WAIT.toNanos(), TimeUnit.NANOSECONDS);
-            }
-          });
-    }
-    var all = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new));
-    CompletableFuture.anyOf(all, clusterFound).exceptionally(_ -> all).join();
-    Map<Address, Candidate> candidates = new LinkedHashMap<>();
-    asked.forEach((address, answer) -> {
-      if (answer.state() == Future.State.SUCCESS) {
-        candidates.put(address, answer.resultNow());
-      }
-    });
-    boolean cluster =
-        candidates.values().stream().anyMatch(each -> each.primary().fingerprint() == Primary.ANY);
-    for (CompletableFuture<Candidate> answer : asked.values()) {
-      if (!cluster && answer.state() == Future.State.FAILED) {
-        throw asSqlException(answer.exceptionNow());
-      }
-    }
-    return candidates;
-  }
-
-  /**
-   * Makes a server the chosen one.
-   *
-   * @param others those of the writable addresses that lead to another server or cluster
-   */
-  private Address install(Address winner, List<Address> writable, Set<Address> others) {
-    if (!rivals.containsAll(others)) {
+    if (!rivals.containsAll(result.rivals())) {
       LOG.atWarn()
-          .addKeyValue("primary", winner)
-          .addKeyValue("others", others)
+          .addKeyValue("primary", result.winner())
+          .addKeyValue("others", result.rivals())
           .log("other database hosts accept writes too; stop them or make them read-only");
     }
-    aliases = writable.stream().filter(each -> !others.contains(each)).collect(Collectors.toSet());
-    rivals = others;
-    choose(winner);
-    return winner;
-  }
-
-  /** Of the members of one cluster, returns those that have all commits. */
-  private List<Address> current(List<Address> same, Map<Address, Session> sessions)
-      throws SQLException {
-    Map<Address, Connection> members = new HashMap<>();
-    same.forEach(
-        address -> members.put(address, requireNonNull(sessions.get(address)).connection()));
-    Set<Address> behind = dialect.behind(members);
-    if (same.size() == 1 && !behind.isEmpty()) {
-      choose(null);
-      throw new SQLException(
-          "%s lacks commits that another member of its cluster had. Let it rejoin the cluster. If the others are permanently lost, stop Rowan and run rowan bump"
-              .formatted(same.getFirst()),
-          UNAVAILABLE);
-    }
-    if (behind.size() == same.size()) {
-      throw unordered(same + " have the ID of one cluster, and different commits");
-    }
-    return same.stream().filter(address -> !behind.contains(address)).toList();
-  }
-
-  /** Among equal servers, the chosen one stays, unless it has stalled. */
-  private int preference(Address address) {
-    return !address.equals(chosen) ? 0 : stalled ? 1 : -1;
-  }
-
-  private Address newest(Map<Address, Candidate> candidates) throws SQLException {
-    for (var candidate : candidates.entrySet()) {
-      if (candidates.entrySet().stream().allMatch(other -> beats(candidate, other))) {
-        return candidate.getKey();
-      }
-    }
-    throw unordered(
-        candidates.entrySet().stream()
-            .map(each -> each.getKey() + " on timeline " + each.getValue().primary().timeline())
-            .collect(Collectors.joining(", ")));
-  }
-
-  /** Stops using any server, and returns the reason. */
-  private SQLException unordered(String servers) {
-    choose(null);
-    return new SQLException(
-        "several hosts accept writes, and nothing shows which has the current data: %s. Stop the others, or make them read-only"
-            .formatted(servers),
-        UNAVAILABLE);
-  }
-
-  /** A writable replica replaces its source only if the source has failed or stalled. */
-  private boolean beats(Map.Entry<Address, Candidate> one, Map.Entry<Address, Candidate> other) {
-    boolean preferred = preference(one.getKey()) < preference(other.getKey());
-    boolean disfavoured = preference(one.getKey()) > preference(other.getKey());
-    return switch (one.getValue().compareTo(other.getValue())) {
-      case NEWER, EQUAL -> true;
-      case OLDER, UNKNOWN -> false;
-      case SOURCE -> !disfavoured;
-      case REPLICA -> preferred;
-    };
+    aliases =
+        ranking.writable().stream()
+            .filter(each -> !result.rivals().contains(each))
+            .collect(Collectors.toSet());
+    rivals = result.rivals();
+    choose(result.winner());
+    return result.winner();
   }
 
   private synchronized void choose(@Nullable Address address) {

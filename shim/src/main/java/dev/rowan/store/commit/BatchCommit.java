@@ -430,9 +430,4 @@ final class BatchCommit {
       throw new LogException.Conflict("another instance has written");
     }
   }
-
-  /** Whether a log has left a head: another instance appended, or the database went backwards. */
-  static boolean moved(Head from, Head to) {
-    return from.position() != to.position() || from.token() != to.token();
-  }
 }

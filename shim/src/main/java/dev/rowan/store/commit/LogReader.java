@@ -98,7 +98,7 @@ final class LogReader {
    * backwards.
    */
   boolean isOutdated() throws LogException {
-    return shared != null && BatchCommit.moved(state.head(), shared.head());
+    return shared != null && !state.head().isSameAs(shared.head());
   }
 
   /**

@@ -50,7 +50,7 @@ final class ReplayBuffer {
 
   /** Adds batches. If they don't follow the last ones, those are dropped. */
   void add(Span span, long nanos, long millis) {
-    if (!entries.isEmpty() && !isSame(entries.getLast().span.to(), span.from())) {
+    if (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(span.from())) {
       clear();
     }
     long size = OBJECT_BYTES * (1L + span.heads().size()) + bytes(span.rows());
@@ -100,13 +100,9 @@ final class ReplayBuffer {
     return size;
   }
 
-  private static boolean isSame(Head one, Head other) {
-    return one.position() == other.position() && one.token() == other.token();
-  }
-
   /** Drops a read that was given up, and the batches unless they lead to the loaded head. */
   void reloaded(Head head) {
-    if (pagedFrom != null || (!entries.isEmpty() && !isSame(entries.getLast().span.to(), head))) {
+    if (pagedFrom != null || (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(head))) {
       clear();
     }
   }

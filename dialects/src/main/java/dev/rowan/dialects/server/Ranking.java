@@ -1,0 +1,185 @@
+package dev.rowan.dialects.server;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rowan.dialects.failover.Primary;
+import dev.rowan.dialects.server.Hosts.Address;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the server that has the current data, among those that accept writes in one election. */
+final class Ranking {
+  private final Hosts.Dialect dialect;
+  private final Map<Address, Hosts.Session> sessions;
+  private final Incumbent incumbent;
+  private final List<Address> writable;
+
+  /**
+   * The server that the instance has used so far.
+   *
+   * @param stalled whether a commit has timed out, which is a reason to prefer an equal server
+   * @param locked whether a lock has, which is a reason to prefer another member, but never a
+   *     replica
+   */
+  record Incumbent(@Nullable Address address, boolean stalled, boolean locked) {}
+
+  /**
+   * @param rivals the addresses that lead to another server or cluster than the winner's
+   */
+  record Result(Address winner, Set<Address> rivals) {}
+
+  /** No server can be used, because none is known to have the current data. */
+  static final class Undecided extends SQLException {
+    private static final long serialVersionUID = 1;
+
+    /** The state of a connection that cannot be established, for which a start waits. */
+    private static final String UNAVAILABLE = "08001";
+
+    Undecided(String reason) {
+      super(reason, UNAVAILABLE);
+    }
+  }
+
+  Ranking(Hosts.Dialect dialect, Map<Address, Hosts.Session> sessions, Incumbent incumbent) {
+    this.dialect = dialect;
+    this.sessions = sessions;
+    this.incumbent = incumbent;
+    this.writable =
+        sessions.keySet().stream()
+            .filter(address -> requireNonNull(sessions.get(address)).takesWrites())
+            .sorted(Comparator.comparingInt(this::preference))
+            .toList();
+  }
+
+  /** The addresses that accept writes. */
+  List<Address> writable() {
+    return writable;
+  }
+
+  /** Ranks the writable servers, of which there must be one at least. */
+  Result decide() throws SQLException {
+    if (writable.size() == 1) {
+      return new Result(current(writable).getFirst(), Set.of());
+    }
+    Map<Address, Candidate> candidates = examine();
+    Address newest = newest(candidates);
+    Candidate best = requireNonNull(candidates.get(newest));
+    List<Address> same =
+        candidates.keySet().stream()
+            .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
+            .toList();
+    List<Address> equal = best.primary().fingerprint() == Primary.ANY ? current(same) : same;
+    Set<Address> rivals = new HashSet<>(candidates.keySet());
+    equal.forEach(rivals::remove);
+    boolean keeps =
+        equal.contains(newest) && !(incumbent.locked && newest.equals(incumbent.address));
+    Address another =
+        equal.stream().filter(each -> !each.equals(newest)).findFirst().orElse(newest);
+    return new Result(keeps ? newest : another, rivals);
+  }
+
+  private Connection connection(Address address) {
+    return requireNonNull(sessions.get(address)).connection();
+  }
+
+  /**
+   * Reads the stores of several servers at once. A member of a cluster is left out if it doesn't
+   * answer soon, as while a backup locks it. Any other server could be the newest primary.
+   */
+  private Map<Address, Candidate> examine() throws SQLException {
+    Map<Address, CompletableFuture<Candidate>> asked = new LinkedHashMap<>();
+    var clusterFound = new CompletableFuture<Void>();
+    for (Address address : writable) {
+      Connection connection = connection(address);
+      CompletableFuture<Candidate> answer = Hosts.start(() -> dialect.examine(connection));
+      asked.put(address, answer);
+      var _ =
+          answer.thenAccept(candidate -> {
+            if (candidate.primary().fingerprint() == Primary.ANY) {
+              var _ =
+                  clusterFound.completeOnTimeout(
+                      null, Hosts.OTHERS_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            }
+          });
+    }
+    var all = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new));
+    CompletableFuture.anyOf(all, clusterFound).exceptionally(_ -> all).join();
+    Map<Address, Candidate> candidates = new LinkedHashMap<>();
+    asked.forEach((address, answer) -> {
+      if (answer.state() == Future.State.SUCCESS) {
+        candidates.put(address, answer.resultNow());
+      }
+    });
+    boolean cluster =
+        candidates.values().stream().anyMatch(each -> each.primary().fingerprint() == Primary.ANY);
+    for (CompletableFuture<Candidate> answer : asked.values()) {
+      if (!cluster && answer.state() == Future.State.FAILED) {
+        throw Hosts.asSqlException(answer.exceptionNow());
+      }
+    }
+    return candidates;
+  }
+
+  /** Of the members of one cluster, returns those that have all commits. */
+  private List<Address> current(List<Address> same) throws SQLException {
+    Map<Address, Connection> members = new HashMap<>();
+    same.forEach(address -> members.put(address, connection(address)));
+    Set<Address> behind = dialect.behind(members);
+    if (same.size() == 1 && !behind.isEmpty()) {
+      throw new Undecided(
+          "%s lacks commits that another member of its cluster had. Let it rejoin the cluster. If the others are permanently lost, stop Rowan and run rowan bump"
+              .formatted(same.getFirst()));
+    }
+    if (behind.size() == same.size()) {
+      throw unordered(same + " have the ID of one cluster, and different commits");
+    }
+    return same.stream().filter(address -> !behind.contains(address)).toList();
+  }
+
+  private Address newest(Map<Address, Candidate> candidates) throws SQLException {
+    for (var candidate : candidates.entrySet()) {
+      if (candidates.entrySet().stream().allMatch(other -> beats(candidate, other))) {
+        return candidate.getKey();
+      }
+    }
+    throw unordered(
+        candidates.entrySet().stream()
+            .map(each -> each.getKey() + " on timeline " + each.getValue().primary().timeline())
+            .collect(Collectors.joining(", ")));
+  }
+
+  /** A writable replica replaces its source only if the source has failed or stalled. */
+  private boolean beats(Map.Entry<Address, Candidate> one, Map.Entry<Address, Candidate> other) {
+    boolean preferred = preference(one.getKey()) < preference(other.getKey());
+    boolean disfavoured = preference(one.getKey()) > preference(other.getKey());
+    return switch (one.getValue().compareTo(other.getValue())) {
+      case NEWER, EQUAL -> true;
+      case OLDER, UNKNOWN -> false;
+      case SOURCE -> !disfavoured;
+      case REPLICA -> preferred;
+    };
+  }
+
+  /** Among equal servers, the incumbent stays, unless it has stalled. */
+  private int preference(Address address) {
+    return !address.equals(incumbent.address) ? 0 : incumbent.stalled ? 1 : -1;
+  }
+
+  private static Undecided unordered(String servers) {
+    return new Undecided(
+        "several hosts accept writes, and nothing shows which has the current data: %s. Stop the others, or make them read-only"
+            .formatted(servers));
+  }
+}
