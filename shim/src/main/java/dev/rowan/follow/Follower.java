@@ -100,7 +100,7 @@ public final class Follower implements Upstream, AutoCloseable {
           "--follow needs an empty store, and %s has data of its own. Name a new place, or remove --follow"
               .formatted(endpoint));
     }
-    Timing timing = Timing.of(requestTimeout);
+    Timing timing = Timing.of(host.clock(), requestTimeout);
     var source = new Source(config.urls(), config::connect, timing.answerMax());
     Ownership ownership = store.replica().ownership();
     try {
@@ -120,10 +120,10 @@ public final class Follower implements Upstream, AutoCloseable {
 
   Follower(Store store, Source source, FirstCopy first, Path folder, Timing timing, Host host) {
     this.source = source;
-    copy = new LocalCopy(store, timing.requestMax());
-    lag = new Lag(copy::revision, System::nanoTime);
+    copy = new LocalCopy(store, timing);
+    lag = new Lag(copy::revision, timing.clock()::nanoTime);
     rows = store.replica().rows();
-    var relayed = new RelayedWrites();
+    var relayed = new RelayedWrites(timing.clock());
     var directWrites = new DirectWrites(copy, relayed, timing, folder);
     Loop polling = new Loop("revision", host, timing.retry());
     Loop keeping = new Loop("source", host, timing.retry());
@@ -278,6 +278,6 @@ public final class Follower implements Upstream, AutoCloseable {
     loops.keySet().forEach(Loop::close);
     copier.close();
     source.close();
-    long _ = poller.rejectLate(System.nanoTime() + Long.MAX_VALUE / 2);
+    long _ = poller.rejectLate(timing.clock().nanoTime() + Long.MAX_VALUE / 2);
   }
 }

@@ -22,6 +22,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.RequestChecks;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.host.TimedCall;
@@ -114,10 +115,10 @@ final class Relay implements AutoCloseable {
     final Command.OfClient<R> command;
     final Caller caller;
     final StreamObserver<R> reply;
-    private final long startNanos = System.nanoTime();
+    private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
     Call(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
-      super(System.nanoTime() + timing.requestMax().toNanos(), CallTrace.current());
+      super(timing.requestDeadline().nanos(), CallTrace.current());
       this.command = command;
       this.caller = caller;
       this.reply = reply;
@@ -125,8 +126,8 @@ final class Relay implements AutoCloseable {
 
     /** Gives the command a request's whole time from now on, unless it has waited too long. */
     void prolong() {
-      if (System.nanoTime() - startNanos < FROZEN_WAIT_MAX.toNanos()) {
-        extend(System.nanoTime() + timing.requestMax().toNanos());
+      if (!frozenUntil.hasPassed()) {
+        extend(timing.requestDeadline().nanos());
       }
     }
 

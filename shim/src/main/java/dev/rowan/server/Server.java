@@ -32,6 +32,7 @@ import dev.rowan.server.start.LastServedWriter;
 import dev.rowan.server.start.Startup;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.support.Parts;
@@ -129,7 +130,9 @@ public final class Server implements AutoCloseable {
 
     ThreadFactory storeThreads =
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
-    Host host = new Host(storeThreads, MemoryBudget.ofHeap(), metrics, loops::current, failed);
+    Host host =
+        new Host(
+            storeThreads, Clock.SYSTEM, MemoryBudget.ofHeap(), metrics, loops::current, failed);
     Mode mode = mode(config);
     Store store = parts.add(mode.open(new Opening(config, host, starting, stopAsked)));
     LostWrites lostWrites = store.lostWrites();

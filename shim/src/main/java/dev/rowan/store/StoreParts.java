@@ -108,10 +108,11 @@ final class StoreParts {
       throws LogException {
     long started = System.nanoTime();
     var tokens =
-        new SimpleTokens(config.simpleTokenTtl(), System::nanoTime, log instanceof SharedLog);
+        new SimpleTokens(config.simpleTokenTtl(), host.clock()::nanoTime, log instanceof SharedLog);
     var values = new ValueCache(log, host.memory());
     StoreState state =
-        StoreState.load(log, values, new AuthStore(tokens), System::nanoTime, config.leaseGrace());
+        StoreState.load(
+            log, values, new AuthStore(tokens), host.clock()::nanoTime, config.leaseGrace());
     LOG.atInfo()
         .addKeyValue("revision", state.head().revision())
         .addKeyValue("compactRevision", state.head().compactRevision())
@@ -167,7 +168,7 @@ final class StoreParts {
             state.alarms(),
             sequencer,
             identity.memberId());
-    pace = new Pace(config.compaction().stepPause(), quota::isNear, System::nanoTime);
+    pace = new Pace(config.compaction().stepPause(), quota::isNear, host.clock()::nanoTime);
     pruner =
         new Pruner(
             index,
@@ -206,7 +207,7 @@ final class StoreParts {
     resources.start(threads);
     threads.deadlines.add(sequencer::rejectLate);
 
-    threads.repeat(Deadlines.PRECISION, () -> threads.deadlines.check(System.nanoTime()));
+    threads.repeat(Deadlines.PRECISION, () -> threads.deadlines.check(host.clock().nanoTime()));
     startExpiry();
     startCompaction();
   }
@@ -286,7 +287,7 @@ final class StoreParts {
     AutoCompaction.of(
             config.compaction().retention(),
             () -> state.index().view().revision(),
-            System::nanoTime,
+            host.clock()::nanoTime,
             () -> role.leadership().leads() && owns(),
             quota::takeRejection,
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
@@ -371,7 +372,7 @@ final class StoreParts {
   }
 
   private void abortCalls() {
-    var _ = threads.deadlines.check(System.nanoTime() + config.requestTimeout().toNanos());
+    var _ = threads.deadlines.check(host.clock().nanoTime() + config.requestTimeout().toNanos());
     log.interrupt();
   }
 

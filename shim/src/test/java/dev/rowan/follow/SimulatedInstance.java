@@ -12,6 +12,7 @@ import dev.rowan.follow.copy.FirstCopy;
 import dev.rowan.follow.source.Source;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.FollowRows;
@@ -41,7 +42,7 @@ final class SimulatedInstance implements AutoCloseable {
   SimulatedInstance(SimulatedTakeover history, FirstCopy first) throws LogException, IOException {
     this.history = history;
     link = new FaultyLink(faults, this::crash, this::stall, history);
-    Host host = Host.of(MemoryBudget.ofHeap(), this::failed);
+    Host host = Host.of(MemoryBudget.ofHeap(), this::failed).withClock(history.clock);
     RevisionLog log = history.shared ? ChangedLog.shared(this::call) : ChangedLog.of(this::call);
     Store store = Served.load(log, host);
     var source =
@@ -69,7 +70,12 @@ final class SimulatedInstance implements AutoCloseable {
   }
 
   private void stall() {
-    Faults.delay(history.timing.switchMax().multipliedBy(2));
+    Deadline end = history.clock.after(history.timing.switchMax().multipliedBy(2));
+    history.clock.runDuring(() -> {
+      while (!end.hasPassed()) {
+        Faults.delay(history.timing.retry());
+      }
+    });
   }
 
   private @Nullable Object call(Method method, Object[] arguments) throws Throwable {

@@ -59,7 +59,6 @@ final class SimulatedOperator {
   private static final long LOCK_TTL_SECONDS = 4;
 
   private final SimulatedTakeover history;
-  private final SplittableRandom random;
   private final Set<String> seen;
 
   /** The events of the sources, by revision. */
@@ -71,9 +70,8 @@ final class SimulatedOperator {
   /** The source's revision when a lifted fence was raised again, by the fence. */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
-  SimulatedOperator(SimulatedTakeover history, SplittableRandom random, Set<String> seen) {
+  SimulatedOperator(SimulatedTakeover history, Set<String> seen) {
     this.history = history;
-    this.random = random;
     this.seen = seen;
   }
 
@@ -118,21 +116,21 @@ final class SimulatedOperator {
     return refenced.getOrDefault(owner.getFence(), owner.getTakenRevision());
   }
 
-  void act() throws Exception {
+  void act(SplittableRandom random) throws Exception {
     if (!FollowRows.follows(history.ownership())) {
       disarmAlarms();
       return;
     }
     switch (random.nextInt(5)) {
-      case 0, 1 -> deleteAndCompact();
+      case 0, 1 -> deleteAndCompact(random);
       case 2 -> replaceMember();
-      case 3 -> renewManyLeases();
-      default -> forceByMistake();
+      case 3 -> renewManyLeases(random);
+      default -> forceByMistake(random);
     }
   }
 
   /** The usual cure for a full etcd, while the follower's watches are interrupted. */
-  private void deleteAndCompact() throws Exception {
+  private void deleteAndCompact(SplittableRandom random) throws Exception {
     var kv = KVGrpc.newBlockingStub(history.source().client);
     try {
       for (int first = 0; first < BULK_KEYS; first += 30) {
@@ -202,7 +200,7 @@ final class SimulatedOperator {
   }
 
   /** No renewal is answered before half of them have reached the source, as over a long link. */
-  private void renewManyLeases() throws InterruptedException {
+  private void renewManyLeases(SplittableRandom random) throws InterruptedException {
     SimulatedInstance instance = history.anyInstance(random);
     List<Long> ids = LongStream.rangeClosed(1, LEASES).boxed().toList();
     var direct = LeaseGrpc.newBlockingStub(history.source().client);
@@ -231,7 +229,7 @@ final class SimulatedOperator {
   }
 
   /** Forces a switch while the source runs. Its members answer, or are only out of reach. */
-  private void forceByMistake() {
+  private void forceByMistake(SplittableRandom random) {
     SimulatedInstance instance = history.anyInstance(random);
     boolean cut = !history.calm && random.nextBoolean();
     instance.faults.cut = cut;
@@ -274,11 +272,11 @@ final class SimulatedOperator {
    * Keeps a lease of each store's client alive across a switch, for longer than its time to live.
    * Neither may expire at the new owner, or another client would get its lock.
    */
-  void holdLocksAcross(Callable<Boolean> switchOver) throws Exception {
+  void holdLocksAcross(SimulatedInstance instance, Callable<Boolean> switchOver) throws Exception {
     Served source = history.source();
     var grant = LeaseGrantRequest.newBuilder().setTTL(LOCK_TTL_SECONDS).build();
     Map<Served, Long> holders = new HashMap<>();
-    for (Served server : List.of(source, history.anyInstance(random).served)) {
+    for (Served server : List.of(source, instance.served)) {
       holders.put(server, LeaseGrpc.newBlockingStub(server.client).leaseGrant(grant).getID());
     }
     try (var renewer = Executors.newSingleThreadScheduledExecutor()) {
@@ -286,7 +284,7 @@ final class SimulatedOperator {
           renewer.scheduleWithFixedDelay(
               () -> holders.forEach(SimulatedOperator::renew), 0, 100, TimeUnit.MILLISECONDS);
       assertThat(switchOver.call()).isTrue();
-      var owner = LeaseGrpc.newBlockingStub(history.anyInstance(random).served.client);
+      var owner = LeaseGrpc.newBlockingStub(instance.served.client);
       long unheld =
           owner.leaseGrant(grant.toBuilder().setTTL(LOCK_TTL_SECONDS + 1).build()).getID();
       history.await("the expiry of a lease without a holder", () -> !exists(owner, unheld));

@@ -71,21 +71,26 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
  * One history: a source, one or two instances of a follower, and clients at all of them. The seed
- * draws the requests and the faults, but not the timing of the threads.
+ * draws the requests, the faults and the time that passes, but not the order of the threads.
  */
 final class SimulatedTakeover implements AutoCloseable {
   static final Duration AWAIT_MAX = Duration.ofMinutes(1);
   private static final int CLIENTS = 3;
   private static final int ROUNDS = 10;
 
+  /** The time that passes before a round at most. */
+  private static final int ROUND_MILLIS_MAX = 500;
+
   /** More steps than a switch with a few leases has. */
   private static final int STEPS_MAX = 22;
 
   final TakeoverPromises promises = new TakeoverPromises();
+  final SimulatedClock clock = new SimulatedClock();
   final Queue<AlarmRequest> lateAlarms = new ConcurrentLinkedQueue<>();
   final Path folder;
   final RevisionLog database;
@@ -107,7 +112,9 @@ final class SimulatedTakeover implements AutoCloseable {
   volatile boolean sourceLost;
   volatile boolean ended;
 
-  private final SplittableRandom random;
+  /** The choices of the current round. How many it takes doesn't change those of the next one. */
+  private SplittableRandom random;
+
   private final Set<String> seen;
   private final FirstCopy first;
   private final SimulatedOperator operator;
@@ -146,16 +153,17 @@ final class SimulatedTakeover implements AutoCloseable {
     losesSource = !calm && random.nextInt(6) == 0;
     timing =
         new Timing(
+            clock,
             Duration.ofMillis(50),
             Duration.ofMillis(10),
             Duration.ofSeconds(20),
-            calm ? AWAIT_MAX : Duration.ofMillis(250),
+            Duration.ofMillis(250),
             Duration.ofMillis(random.nextBoolean() ? 100 : 2_000),
             Duration.ofSeconds(30));
     boolean far = random.nextInt(4) == 0;
     messageDelay = Duration.ofMillis(far ? 2 : 0);
     bytesPerSecond = far ? 1_000_000 : Long.MAX_VALUE;
-    operator = new SimulatedOperator(this, random, seen);
+    operator = new SimulatedOperator(this, seen);
     addSource(endpoint("source-0"));
     for (int i = random.nextInt(4); i > 0; i--) {
       var _ =
@@ -174,7 +182,7 @@ final class SimulatedTakeover implements AutoCloseable {
 
   /** Starts a source of three members, of which the follower is given only the first. */
   private void addSource(Endpoint endpoint) throws LogException, IOException {
-    Served source = Served.owner(endpoint, SmallStore.host());
+    Served source = Served.owner(endpoint, SmallStore.host().withClock(clock));
     int number = sources.size();
     source.members = IntStream.range(0, 3).mapToObj(member -> url(number, member)).toList();
     sources.add(source);
@@ -318,12 +326,14 @@ final class SimulatedTakeover implements AutoCloseable {
     for (int i = 1; i <= CLIENTS; i++) {
       clients.add(Thread.ofPlatform().start(new SimulatedClient(this, random.split(), i)));
     }
-    for (int round = 0; round < ROUNDS; round++) {
+    for (SplittableRandom round : Stream.generate(random::split).limit(ROUNDS).toList()) {
+      random = round;
+      clock.advance(Duration.ofMillis(random.nextInt(ROUND_MILLIS_MAX)));
       awaitWrites();
       switch (random.nextInt(calm ? 7 : 11)) {
         case 0 -> compact();
         case 1, 2, 3, 7 -> moveOwnership();
-        case 4, 5, 6 -> operator.act();
+        case 4, 5, 6 -> operator.act(random);
         case 8 -> cut();
         case 9 -> anyInstance(random).crash();
         default -> deliverLateAlarms();
@@ -366,15 +376,16 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   void await(String what, Callable<Boolean> condition) {
-    Awaitility.await(what)
-        .atMost(AWAIT_MAX)
-        .pollInSameThread()
-        .pollInterval(Duration.ofMillis(5))
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> {
-          promises.check();
-          return condition.call();
-        });
+    clock.runDuring(() ->
+        Awaitility.await(what)
+            .atMost(AWAIT_MAX)
+            .pollInSameThread()
+            .pollInterval(Duration.ofMillis(5))
+            .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+            .until(() -> {
+              promises.check();
+              return condition.call();
+            }));
   }
 
   /** Compacts what every watcher has, so that none has a reason to end. */
@@ -431,7 +442,8 @@ final class SimulatedTakeover implements AutoCloseable {
     if (calm) {
       awaitCompleteCopy();
       if (random.nextInt(4) == 0) {
-        operator.holdLocksAcross(() -> ask(anyInstance(random), request(Action.SWITCH)));
+        operator.holdLocksAcross(
+            anyInstance(random), () -> ask(anyInstance(random), request(Action.SWITCH)));
         return;
       }
     }
@@ -581,5 +593,6 @@ final class SimulatedTakeover implements AutoCloseable {
     instances.forEach(SimulatedInstance::close);
     sources.forEach(Served::close);
     database.close();
+    clock.close();
   }
 }

@@ -16,6 +16,7 @@ import dev.rowan.follow.copy.Timing;
 import dev.rowan.follow.source.Source;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
@@ -33,7 +34,8 @@ class SourcePollerTest {
 
   @Test
   void aSourceThatNeverAnswersInTheShortestTimeStillServes() throws Exception {
-    var timing = new Timing(LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
+    var timing =
+        new Timing(Clock.SYSTEM, LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
     Host host = SmallStore.host();
     Endpoint endpoint = Endpoint.parse("", folder.resolve("follower"));
     List<URI> urls = List.of(SimulatedTakeover.url(0));
@@ -48,7 +50,7 @@ class SourcePollerTest {
       }
       try (Store store = Served.load(endpoint.open(true), host);
           var source = new Source(urls, connector, timing.answerMax())) {
-        var copy = new LocalCopy(store, LONG);
+        var copy = new LocalCopy(store, timing);
         var lag = new Lag(copy::revision, System::nanoTime);
         var poller =
             new SourcePoller(copy, source, lag, timing, host.loop(), new Loop("", host, LONG));

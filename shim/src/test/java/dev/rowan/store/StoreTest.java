@@ -22,6 +22,7 @@ import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.PruningHold;
@@ -147,6 +148,7 @@ final class StoreTest {
         open(
             new Host(
                 recording,
+                Clock.SYSTEM,
                 MemoryBudget.ofHeap(),
                 new Metrics("test"),
                 () -> Runnable::run,

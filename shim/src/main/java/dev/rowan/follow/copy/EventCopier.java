@@ -60,6 +60,9 @@ public final class EventCopier implements AutoCloseable {
   /** Watches in a row that were given up as silent. Each gets twice the time of the last. */
   private int silent;
 
+  /** When the watch was last seen to make progress. */
+  private long progressNanos;
+
   private volatile boolean busy = true;
 
   /**
@@ -162,6 +165,9 @@ public final class EventCopier implements AutoCloseable {
    * the next compaction, so one that still delivers is kept, even if its member was given up.
    */
   private boolean isSilent(SourceWatch open, Ownership ownership) {
+    if (open.hasProgressed()) {
+      progressNanos = timing.clock().nanoTime();
+    }
     Member inUse = source.ready(ownership);
     if (inUse == null) {
       return false;
@@ -174,7 +180,9 @@ public final class EventCopier implements AutoCloseable {
             ? SILENT_ANSWERS_MAX * timing.answerMax().toNanos()
             : timing.poll().toNanos();
     long limit = nanos << silent;
-    return lag.revisions() > 0 && lag.time().toNanos() > limit && open.silentNanos() > limit;
+    return lag.revisions() > 0
+        && lag.time().toNanos() > limit
+        && timing.clock().since(progressNanos).toNanos() > limit;
   }
 
   /**

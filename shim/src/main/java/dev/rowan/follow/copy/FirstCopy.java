@@ -48,7 +48,6 @@ public final class FirstCopy implements AutoCloseable {
 
   private final List<URI> urls;
   private final Source.Connector connector;
-  private final Duration answerMax;
   private final StoreConfig store;
   private final CompletableFuture<Void> stopAsked;
   private final Throttle logged = new Throttle(LOG_INTERVAL);
@@ -72,7 +71,6 @@ public final class FirstCopy implements AutoCloseable {
       CompletableFuture<Void> stopAsked) {
     this.urls = urls;
     this.connector = connector;
-    this.answerMax = Timing.of(Duration.ZERO).answerMax();
     this.store = store;
     this.stopAsked = stopAsked;
   }
@@ -93,7 +91,7 @@ public final class FirstCopy implements AutoCloseable {
     List<Member> members = new ArrayList<>();
     try {
       for (URI url : urls) {
-        members.add(new Member(connector.connect(url), Member.ANY_CLUSTER, answerMax));
+        members.add(new Member(connector.connect(url), Member.ANY_CLUSTER, Timing.ANSWER_MAX));
       }
       Map<Member, StatusResponse> answering = answering(members);
       if (answering.isEmpty()) {

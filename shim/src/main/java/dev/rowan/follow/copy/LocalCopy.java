@@ -15,7 +15,6 @@ import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Status;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCopy {
   public final Store store;
   private final Replica replica;
-  private final long waitNanosMax;
+  private final Timing timing;
 
   /** Guarded by itself. */
   private final PriorityQueue<Waiter> waiters =
@@ -43,10 +42,10 @@ public final class LocalCopy {
   private record Waiter(
       long takeovers, long revision, long deadlineNanos, CompletableFuture<Void> reached) {}
 
-  public LocalCopy(Store store, Duration waitMax) {
+  public LocalCopy(Store store, Timing timing) {
     this.store = store;
     this.replica = store.replica();
-    this.waitNanosMax = waitMax.toNanos();
+    this.timing = timing;
   }
 
   /** The ownership as this instance knows it. Another instance may have changed it. */
@@ -82,7 +81,7 @@ public final class LocalCopy {
         new Waiter(
             under.getTakeovers(),
             revision,
-            System.nanoTime() + waitNanosMax,
+            timing.requestDeadline().nanos(),
             new CompletableFuture<>());
     synchronized (waiters) {
       if (!isReached(waiter)) {

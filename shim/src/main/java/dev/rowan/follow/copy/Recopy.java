@@ -99,7 +99,7 @@ public final class Recopy {
     } catch (IOException | CommandException | LogException e) {
       Duration longest = timing.compare().multipliedBy(PAUSE_COMPARES_MAX);
       pause = Comparators.min(longest, pause.multipliedBy(2).plus(timing.poll()));
-      dueNanos = System.nanoTime() + pause.toNanos();
+      dueNanos = timing.clock().nanoTime() + pause.toNanos();
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -116,7 +116,7 @@ public final class Recopy {
   }
 
   private boolean isDue(Ownership ownership) {
-    long now = System.nanoTime();
+    long now = timing.clock().nanoTime();
     if (overtakenAt != ownership.getOvertakenAt()) {
       overtakenAt = ownership.getOvertakenAt();
       noticedNanos = now;

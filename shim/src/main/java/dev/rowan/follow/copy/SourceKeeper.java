@@ -8,6 +8,7 @@ import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SourceMember;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.model.FollowRows;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ public final class SourceKeeper {
   private final Lag lag;
   private final Timing timing;
   private final Loop loop;
-  private long compareNanos = System.nanoTime();
+  private Deadline nextComparison;
 
   /** The member that last listed the others. */
   private @Nullable Member listed;
@@ -42,6 +43,7 @@ public final class SourceKeeper {
     this.lag = lag;
     this.timing = timing;
     this.loop = loop;
+    nextComparison = timing.clock().after(Duration.ZERO);
   }
 
   /** Looks at the source's alarms soon. Any thread. */
@@ -73,7 +75,7 @@ public final class SourceKeeper {
     if (member == null) {
       return timing.retry();
     }
-    boolean due = member != listed || System.nanoTime() - compareNanos >= 0;
+    boolean due = member != listed || nextComparison.hasPassed();
     if (due || ownership.getSourceAuthenticates()) {
       // A client certificate that names a user lets every other call succeed.
       noteAuthentication(copy, ownership, SourceChecks.authenticates(member));
@@ -83,7 +85,7 @@ public final class SourceKeeper {
     if (due) {
       learnMembers(member, ownership);
       listed = member;
-      compareNanos = System.nanoTime() + timing.compare().toNanos();
+      nextComparison = timing.clock().after(timing.compare());
       if (!FollowRows.isOvertaken(ownership)) {
         new SourceLeases(copy, member).copyAll(ownership, false);
       }

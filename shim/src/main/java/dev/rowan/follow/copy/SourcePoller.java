@@ -71,8 +71,7 @@ public final class SourcePoller {
       read.run();
       return;
     }
-    WaitingRead queued =
-        new WaitingRead(read, home.get(), System.nanoTime() + timing.requestMax().toNanos());
+    WaitingRead queued = new WaitingRead(read, home.get(), timing.requestDeadline().nanos());
     unanswered.add(queued);
     waiting.add(queued);
     loop.wake();
@@ -173,7 +172,7 @@ public final class SourcePoller {
     Duration atMost =
         Duration.ofNanos(
             Math.max(answerNanos, Math.min(4 * tookNanos, timing.requestMax().toNanos())));
-    long began = System.nanoTime();
+    long began = timing.clock().nanoTime();
     Member member = null;
     try {
       member = source.candidate(ownership, atMost);
@@ -184,7 +183,7 @@ public final class SourcePoller {
       }
       throw e;
     } finally {
-      tookNanos = System.nanoTime() - began;
+      tookNanos = timing.clock().nanoTime() - began;
     }
   }
 

@@ -1,10 +1,13 @@
 package dev.rowan.follow.copy;
 
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Deadline;
 import java.time.Duration;
 
 /**
  * The intervals of a follower. No decision about ownership depends on them.
  *
+ * @param clock the host's, which measures them
  * @param poll between two questions for the source's revision and alarms
  * @param retry before a failed step is tried again
  * @param answerMax for the source's answer to a short question, before another member is tried
@@ -13,6 +16,7 @@ import java.time.Duration;
  * @param requestMax until a client's request fails
  */
 public record Timing(
+    Clock clock,
     Duration poll,
     Duration retry,
     Duration answerMax,
@@ -20,14 +24,27 @@ public record Timing(
     Duration compare,
     Duration requestMax) {
 
+  static final Duration ANSWER_MAX = Duration.ofSeconds(3);
+
   /** A server's intervals. Writes that wait for an abandoned switch are still served in time. */
-  public static Timing of(Duration requestMax) {
+  public static Timing of(Clock clock, Duration requestMax) {
     return new Timing(
+        clock,
         Duration.ofSeconds(1),
         Duration.ofMillis(100),
-        Duration.ofSeconds(3),
+        ANSWER_MAX,
         Duration.ofSeconds(3),
         Duration.ofSeconds(10),
         requestMax);
+  }
+
+  /** When a request that begins now fails. */
+  public Deadline requestDeadline() {
+    return clock.after(requestMax);
+  }
+
+  /** When a short question that is asked now has taken too long. */
+  public Deadline answerDeadline() {
+    return clock.after(answerMax);
   }
 }

@@ -7,6 +7,8 @@ import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.MemoryBudget;
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
@@ -28,6 +30,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +63,7 @@ public final class SourceWatch
   private final Path folder;
   private final Deque<WatchResponse> memory = new ArrayDeque<>();
   private long memoryBytes;
-  private volatile long activeNanos = System.nanoTime();
+  private final AtomicBoolean active = new AtomicBoolean(true);
 
   /** Holds the responses that came after those in memory. Null if there are none. */
   private @Nullable TempFile file;
@@ -143,7 +146,7 @@ public final class SourceWatch
         @Override
         public void inboundWireSize(long bytes) {
           if (bytes > 0) {
-            activeNanos = System.nanoTime();
+            active.set(true);
           }
         }
       };
@@ -168,7 +171,7 @@ public final class SourceWatch
     if (ended != null) {
       return;
     }
-    activeNanos = System.nanoTime();
+    active.set(true);
     try {
       if (file == null && memoryBytes < MEMORY_BYTES_MAX) {
         memory.add(response);
@@ -243,9 +246,9 @@ public final class SourceWatch
     return events.subList(0, whole);
   }
 
-  /** The time since the last byte arrived, or since the watch began. */
-  public long silentNanos() {
-    return System.nanoTime() - activeNanos;
+  /** Whether the watch has begun, or a byte has arrived, since the last call. */
+  public boolean hasProgressed() {
+    return active.getAndSet(false);
   }
 
   public static long revision(Event event) {
@@ -253,9 +256,9 @@ public final class SourceWatch
   }
 
   private synchronized List<WatchResponse> responses(Duration atMost) throws InterruptedException {
-    long end = System.nanoTime() + atMost.toNanos();
-    while (memory.isEmpty() && file == null && ended == null && end - System.nanoTime() > 0) {
-      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+    Deadline end = Clock.SYSTEM.after(atMost); // only a pause, which decides nothing
+    while (memory.isEmpty() && file == null && ended == null && !end.hasPassed()) {
+      TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
     }
     if (memory.isEmpty()) {
       readFile();

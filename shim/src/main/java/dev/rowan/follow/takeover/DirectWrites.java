@@ -15,6 +15,7 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.mvccpb.Event.EventType;
 import dev.rowan.proto.rowanpb.RelayedSpan;
+import dev.rowan.store.host.Deadline;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,9 +109,9 @@ public final class DirectWrites {
   void observe(Member member, Duration time, Consumer<String> report)
       throws CommandException, InterruptedException {
     long term = member.status().getRaftTerm();
-    LeaseTimes before = LeaseTimes.of(member);
+    LeaseTimes before = LeaseTimes.of(member, timing.clock());
     Observed seen = watch(member, time);
-    LeaseTimes after = LeaseTimes.of(member);
+    LeaseTimes after = LeaseTimes.of(member, timing.clock());
     BitSet deletions = seen.deletionsOfClients(lease -> after.mayHaveExpired(lease, before));
     Set<Long> renewed = after.renewedSince(before);
     String summary =
@@ -162,13 +163,13 @@ public final class DirectWrites {
   private Observed watch(Member member, Duration time) throws InterruptedException {
     Observed seen = new Observed(member.revision() + 1);
     try (SourceWatch watch = SourceWatch.withPrevious(member, seen.first, folder)) {
-      for (long end = System.nanoTime() + time.toNanos(); end - System.nanoTime() > 0; ) {
-        seen.add(watch.take(Duration.ofNanos(end - System.nanoTime())));
+      for (Deadline end = timing.clock().after(time); !end.hasPassed(); ) {
+        seen.add(watch.take(end.remaining()));
       }
       // A silent watch proves nothing.
-      long end = System.nanoTime() + timing.requestMax().toNanos();
+      Deadline end = timing.requestDeadline();
       for (long last = member.revision(); seen.newest < last; ) {
-        if (end - System.nanoTime() < 0) {
+        if (end.hasPassed()) {
           throw EtcdError.TIMED_OUT.exception();
         }
         seen.add(watch.take(timing.retry()));
@@ -181,8 +182,7 @@ public final class DirectWrites {
   private void removeRelayed(BitSet writes, long first, Set<Long> leases, long beganNanos)
       throws InterruptedException {
     // A renewal may have been sent before the check began, and the question takes time too.
-    Duration age =
-        Duration.ofNanos(System.nanoTime() - beganNanos).plus(timing.answerMax().multipliedBy(2));
+    Duration age = timing.clock().since(beganNanos).plus(timing.answerMax().multipliedBy(2));
     var span =
         RelayedSpan.newBuilder()
             .setFirst(first)
@@ -190,7 +190,7 @@ public final class DirectWrites {
             .addAllLeases(leases)
             .setAgeMs(age.toMillis());
     copy.note(QUESTION, span.build().toByteString());
-    long end = System.nanoTime() + timing.answerMax().toNanos();
+    Deadline end = timing.answerDeadline();
     do {
       TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
       var _ = Calls.await(copy.confirmed());
@@ -203,7 +203,7 @@ public final class DirectWrites {
           answer.getRelayedLeasesList().forEach(leases::remove);
         }
       }
-    } while ((!writes.isEmpty() || !leases.isEmpty()) && end - System.nanoTime() > 0);
+    } while ((!writes.isEmpty() || !leases.isEmpty()) && !end.hasPassed());
     copy.note(QUESTION, null);
     for (ByteString id : answers().keySet()) {
       copy.note(id, null);
@@ -251,8 +251,8 @@ public final class DirectWrites {
   /** Names a key of a revision, which usually shows the client. Empty if it is compacted. */
   private String key(Member member, long revision) throws InterruptedException {
     try (SourceWatch watch = SourceWatch.open(member, revision, folder)) {
-      long end = System.nanoTime() + timing.answerMax().toNanos();
-      while (end - System.nanoTime() > 0) {
+      Deadline end = timing.answerDeadline();
+      while (!end.hasPassed()) {
         List<Event> events = watch.take(timing.retry());
         if (!events.isEmpty()) {
           return ofKey(events.getFirst().getKv().getKey());

@@ -128,7 +128,7 @@ public final class FormerSource {
   /** Looks at each lease when half of its remaining time has passed. */
   private void keepLeases(Member member) throws InterruptedException {
     Map<Long, Expiry> known = leases == null ? new HashMap<>() : leases;
-    long now = System.nanoTime();
+    long now = timing.clock().nanoTime();
     Collection<Long> due =
         leases == null
             ? member.leaseIds()

@@ -2,6 +2,7 @@ package dev.rowan.follow.takeover;
 
 import dev.rowan.follow.source.Member;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.store.host.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,10 +20,10 @@ record LeaseTimes(
   private static final int RENEWAL_PART = 3;
 
   /** Blocks. */
-  static LeaseTimes of(Member member) throws InterruptedException {
-    long began = System.nanoTime();
+  static LeaseTimes of(Member member, Clock clock) throws InterruptedException {
+    long began = clock.nanoTime();
     var leases = member.timesToLive(member.leaseIds());
-    long ended = System.nanoTime();
+    long ended = clock.nanoTime();
     return new LeaseTimes(leases, member.status().getRaftTerm(), began, ended);
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.follow.takeover;
 import dev.rowan.follow.copy.LocalCopy;
 import dev.rowan.follow.copy.Timing;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.model.FollowRows;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -23,16 +24,16 @@ public final class OwnershipKeeper {
   /** The last unfinished switch, and when this instance is to abandon it. */
   private long fence;
 
-  private long abandonNanos;
+  private Deadline abandonAt;
 
   public OwnershipKeeper(LocalCopy copy, DirectWrites directWrites, Timing timing) {
     this.copy = copy;
     this.directWrites = directWrites;
     this.timing = timing;
+    abandonAt = timing.clock().after(Duration.ZERO);
     if (!copy.store.isShared()) {
       // No other process can finish a switch that was running at the last stop.
       fence = copy.ownership().getFence();
-      abandonNanos = System.nanoTime();
     }
   }
 
@@ -41,9 +42,9 @@ public final class OwnershipKeeper {
     boolean switching = ownership.getPhase() == Ownership.Phase.SWITCHING;
     if (switching && ownership.getFence() != fence) {
       fence = ownership.getFence();
-      abandonNanos = System.nanoTime() + timing.switchMax().toNanos();
+      abandonAt = timing.clock().after(timing.switchMax());
     }
-    if (switching && System.nanoTime() - abandonNanos >= 0) {
+    if (switching && abandonAt.hasPassed()) {
       Switch.abandon(copy, ownership);
     }
     if (!ownership.equals(marked)) {

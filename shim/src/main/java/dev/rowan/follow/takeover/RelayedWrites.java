@@ -1,5 +1,6 @@
 package dev.rowan.follow.takeover;
 
+import dev.rowan.store.host.Clock;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;
@@ -18,17 +19,23 @@ public final class RelayedWrites {
   /** When each lease was last renewed. */
   private final Map<Long, Long> renewalNanos = new ConcurrentHashMap<>();
 
+  private final Clock clock;
+
+  public RelayedWrites(Clock clock) {
+    this.clock = clock;
+  }
+
   public void addRenewal(long leaseId) {
-    renewalNanos.put(leaseId, System.nanoTime());
+    renewalNanos.put(leaseId, clock.nanoTime());
   }
 
   boolean hasRenewed(long leaseId, Duration within) {
     Long nanos = renewalNanos.get(leaseId);
-    return nanos != null && System.nanoTime() - nanos <= within.toNanos();
+    return nanos != null && clock.nanoTime() - nanos <= within.toNanos();
   }
 
   void forgetRenewals(Duration olderThan) {
-    renewalNanos.values().removeIf(nanos -> System.nanoTime() - nanos > olderThan.toNanos());
+    renewalNanos.values().removeIf(nanos -> clock.nanoTime() - nanos > olderThan.toNanos());
   }
 
   public synchronized void add(long revision) {

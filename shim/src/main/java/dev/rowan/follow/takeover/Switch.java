@@ -21,6 +21,7 @@ import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.proto.rowanpb.SwitchRequest;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Command;
 import io.grpc.StatusRuntimeException;
@@ -192,10 +193,10 @@ public final class Switch {
   }
 
   private Member member(Ownership ownership) throws CommandException, InterruptedException {
-    long end = System.nanoTime() + timing.answerMax().toNanos();
+    Deadline end = timing.answerDeadline();
     Member member;
     while ((member = source.ready(ownership)) == null) {
-      if (System.nanoTime() - end > 0) {
+      if (end.hasPassed()) {
         throw new CommandException(
             "no member of the source serves; Rowan's log says why. If all of them are permanently lost, use --force");
       }
@@ -214,7 +215,7 @@ public final class Switch {
             .setPhase(Ownership.Phase.SWITCHING)
             .setFence(new SecureRandom().nextLong(1, Long.MAX_VALUE))
             .build();
-    long started = System.nanoTime();
+    long started = timing.clock().nanoTime();
     Ownership own;
     try {
       var _ = copy.run(new Command.MoveOwnership(following, switching, null));
@@ -222,7 +223,7 @@ public final class Switch {
     } catch (CommandException | StatusRuntimeException | SourceLost e) {
       own = settle(switching, e);
     }
-    long millis = Duration.ofNanos(System.nanoTime() - started).toMillis();
+    long millis = timing.clock().since(started).toMillis();
     log.atInfo()
         .addKeyValue("revision", own.getTakenRevision())
         .addKeyValue("millis", millis)

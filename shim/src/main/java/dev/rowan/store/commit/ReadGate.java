@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.TimedCall;
@@ -46,6 +47,7 @@ public final class ReadGate implements AutoCloseable {
 
   private final KeyIndex index;
   private final Sequencer sequencer;
+  private final Clock clock;
   private final long timeoutNanos;
   private final Supplier<Executor> home;
   private final Consumer<Throwable> fatal;
@@ -65,6 +67,7 @@ public final class ReadGate implements AutoCloseable {
     this.index = index;
     this.sequencer = sequencer;
     this.timeoutNanos = requestTimeout.toNanos();
+    this.clock = host.clock();
     this.home = host.loop();
     this.fatal = host.failed();
     this.thread = host.named("rowan-reads", this::run);
@@ -77,7 +80,7 @@ public final class ReadGate implements AutoCloseable {
   /** Runs a read when it is linearizable. */
   public void whenCurrent(LinearizableRead read) {
 
-    WaitingRead waiting = new WaitingRead(read, home.get(), System.nanoTime() + timeoutNanos);
+    WaitingRead waiting = new WaitingRead(read, home.get(), clock.nanoTime() + timeoutNanos);
     if (!admit(waiting)) {
       waiting.fail(EtcdError.STOPPED.exception());
     }

@@ -104,7 +104,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       Host host) {
     this.revisionLog = revisionLog;
     this.state = state;
-    this.grace = new LeaseGrace(state.meta().leases(), System::nanoTime);
+    this.grace = new LeaseGrace(state.meta().leases(), host.clock()::nanoTime);
     this.failover = failover;
     this.reader = new LogReader(revisionLog, state, failover);
     this.commits =
@@ -166,7 +166,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private <R> void submit(
       Command<R> command, Caller caller, StreamObserver<R> reply, CallTrace trace) {
     QueuedCommand<R> queued =
-        new QueuedCommand<>(command, caller, reply, System.nanoTime() + requestTimeoutNanos, trace);
+        new QueuedCommand<>(
+            command, caller, reply, host.clock().nanoTime() + requestTimeoutNanos, trace);
     if (stopping || !forwarding.take(queued)) {
       queue(queued);
     }
@@ -175,7 +176,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   @Override
   public <R> void submitHere(
       Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost) {
-    long deadlineNanos = System.nanoTime() + atMost.toNanos();
+    long deadlineNanos = host.clock().nanoTime() + atMost.toNanos();
     queue(new QueuedCommand<>(command, caller, reply, deadlineNanos, CallTrace.current()));
   }
 
@@ -270,7 +271,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   private <R> CompletableFuture<R> enqueue(Task<R> task, long atMostNanos) {
-    QueuedTask<R> queued = new QueuedTask<>(task, System.nanoTime() + atMostNanos);
+    QueuedTask<R> queued = new QueuedTask<>(task, host.clock().nanoTime() + atMostNanos);
     offer(queued);
     return queued.result();
   }

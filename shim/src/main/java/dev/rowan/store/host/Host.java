@@ -18,6 +18,7 @@ import java.util.function.Supplier;
  */
 public record Host(
     ThreadFactory threads,
+    Clock clock,
     MemoryBudget memory,
     Metrics metrics,
     Supplier<Executor> loop,
@@ -25,7 +26,17 @@ public record Host(
 
   /** A host without event loops, whose metrics nobody else has. */
   public static Host of(MemoryBudget memory, Consumer<Throwable> failed) {
-    return new Host(Thread::new, memory, new Metrics(Version.rowan()), () -> Runnable::run, failed);
+    return new Host(
+        Thread::new,
+        Clock.SYSTEM,
+        memory,
+        new Metrics(Version.rowan()),
+        () -> Runnable::run,
+        failed);
+  }
+
+  public Host withClock(Clock other) {
+    return new Host(threads, other, memory, metrics, loop, failed);
   }
 
   /** Makes a thread that is not started yet. */

@@ -24,6 +24,7 @@ public final class Readers {
   private static final Logger log = LoggerFactory.getLogger(Readers.class);
 
   private final Executor executor;
+  private final Clock clock;
   private final long timeoutNanos;
   private final Set<TimedReply<?>> waiting = ConcurrentHashMap.newKeySet();
 
@@ -32,7 +33,8 @@ public final class Readers {
    *
    * @param executor rejects what it has no room for
    */
-  public Readers(Executor executor, Duration requestTimeout) {
+  public Readers(Executor executor, Clock clock, Duration requestTimeout) {
+    this.clock = clock;
     this.executor = executor;
     this.timeoutNanos = requestTimeout.toNanos();
   }
@@ -60,7 +62,7 @@ public final class Readers {
    */
   public <R> void run(Task<R> task, StreamObserver<R> reply) {
     CallTrace trace = CallTrace.current();
-    TimedReply<R> timed = new TimedReply<>(reply, timeoutNanos, trace, waiting);
+    TimedReply<R> timed = new TimedReply<>(reply, trace);
     trace.enter(CallTrace.Stage.READ_DATABASE);
     try {
       runPiece(() -> task.run(timed), timed::onError);
@@ -106,24 +108,19 @@ public final class Readers {
   }
 
   /** The reply to a unary call whose response a reader's thread makes. Ends the call by itself. */
-  private static final class TimedReply<R> extends TimedCall implements Reply<R> {
+  private final class TimedReply<R> extends TimedCall implements Reply<R> {
     private final StreamObserver<R> reply;
-    private final long timeoutNanos;
-    private final Set<TimedReply<?>> waiting;
 
     /** Makes a reply that is in {@code waiting} until it is given. */
-    TimedReply(
-        StreamObserver<R> reply, long timeoutNanos, CallTrace trace, Set<TimedReply<?>> waiting) {
-      super(System.nanoTime() + timeoutNanos, trace);
+    TimedReply(StreamObserver<R> reply, CallTrace trace) {
+      super(clock.nanoTime() + timeoutNanos, trace);
       this.reply = reply;
-      this.timeoutNanos = timeoutNanos;
-      this.waiting = waiting;
       waiting.add(this);
     }
 
     @Override
     public void progress() {
-      extend(System.nanoTime() + timeoutNanos);
+      extend(clock.nanoTime() + timeoutNanos);
     }
 
     /**

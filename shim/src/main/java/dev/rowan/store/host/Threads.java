@@ -142,7 +142,7 @@ public final class Threads {
 
   /** Runs reads on one of the pools, and rejects those that are late. */
   public Readers readsOn(Executor pool, Duration timeout) {
-    Readers reads = new Readers(pool, timeout);
+    Readers reads = new Readers(pool, host.clock(), timeout);
     deadlines.add(reads::rejectLate);
     return reads;
   }

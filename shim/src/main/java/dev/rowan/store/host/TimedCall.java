@@ -30,7 +30,7 @@ public abstract class TimedCall {
   /**
    * Starts the time of a call.
    *
-   * @param deadlineNanos when its time is over, as {@link System#nanoTime}
+   * @param deadlineNanos when its time is over, on the host's {@link Clock}
    * @param trace follows the call until it is answered
    */
   protected TimedCall(long deadlineNanos, CallTrace trace) {

@@ -2,11 +2,12 @@ package dev.rowan.follow.takeover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.store.host.Clock;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RelayedWritesTest {
-  private final RelayedWrites relayed = new RelayedWrites();
+  private final RelayedWrites relayed = new RelayedWrites(Clock.SYSTEM);
 
   @Test
   void aSpanHasOneBitForEachOfItsRevisions() {

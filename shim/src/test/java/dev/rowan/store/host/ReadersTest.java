@@ -21,7 +21,7 @@ final class ReadersTest {
 
   @Test
   void readAnswersOnce() {
-    Readers readers = new Readers(queue::add, Duration.ZERO);
+    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     queue.remove().run();
     readers.rejectLate(System.nanoTime());
@@ -31,7 +31,7 @@ final class ReadersTest {
 
   @Test
   void readThatWaitsForTooLongIsRejectedAndItsAnswerDropped() {
-    Readers readers = new Readers(queue::add, Duration.ZERO);
+    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
     readers.rejectLate(System.nanoTime());
@@ -42,7 +42,7 @@ final class ReadersTest {
 
   @Test
   void readHasItsTime() {
-    Readers readers = new Readers(queue::add, Duration.ofDays(1));
+    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
 
@@ -52,7 +52,7 @@ final class ReadersTest {
   @Test
   void readThatMakesProgressHasItsTimeAgain() {
     Duration timeout = Duration.ofHours(1);
-    Readers readers = new Readers(queue::add, timeout);
+    Readers readers = new Readers(queue::add, Clock.SYSTEM, timeout);
     readers.run(
         reply -> {
           long late = System.nanoTime() + timeout.toNanos();
@@ -68,7 +68,7 @@ final class ReadersTest {
 
   @Test
   void failureOfTheDatabaseIsAnswered() {
-    Readers readers = new Readers(queue::add, Duration.ofDays(1));
+    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
     readers.run(
         _ -> {
           throw new LogException.Unavailable("gone", new IllegalStateException());
@@ -86,6 +86,7 @@ final class ReadersTest {
             _ -> {
               throw new RejectedExecutionException();
             },
+            Clock.SYSTEM,
             Duration.ZERO);
 
     assertThatThrownBy(() -> readers.run(reply -> answer(reply, "v"), answers))
