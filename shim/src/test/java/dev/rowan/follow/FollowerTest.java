@@ -564,7 +564,16 @@ class FollowerTest {
   void restoredSourceThatWasCompactedPastTheCopyIsNotMergedWithIt() throws Exception {
     Running first = source();
     first.put("a", "old");
-    first.stop();
+    loseAWriteAtTheSource(first);
+    // Its record shows the loss, so it skips revisions and compacts.
+    source();
+
+    assertThat(follower().failure.join()).hasMessageContaining("restored from a backup");
+  }
+
+  /** Puts back the source's present file after the follower has acknowledged a write. */
+  private void loseAWriteAtTheSource(Running present) throws Exception {
+    present.stop();
     Path file = folder.resolve("source/rowan.db");
     Path old = Files.copy(file, folder.resolve("old.db"));
     Running source = source();
@@ -573,10 +582,6 @@ class FollowerTest {
     follower.stop();
     source.stop();
     Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
-    // Its record shows the loss, so it skips revisions and compacts.
-    source();
-
-    assertThat(follower().failure.join()).hasMessageContaining("Was it restored from a backup?");
   }
 
   @Test
@@ -701,17 +706,9 @@ class FollowerTest {
     "3, continue the copy|different keys"
   })
   void aRestoredSourceEndsTheServer(int writes, String reason) throws Exception {
-    source().stop();
-    Path file = folder.resolve("source/rowan.db");
-    Path old = Files.copy(file, folder.resolve("old.db"));
-    Running source = source();
-    Running follower = follower();
-    follower.put("a", "acknowledged");
-    follower.stop();
-    source.stop();
-    Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
+    loseAWriteAtTheSource(source());
     // An etcd has no record from which it could notice the restore.
-    Files.delete(Path.of(file + "-served"));
+    Files.delete(folder.resolve("source/rowan.db-served"));
     Running restored = source();
     IntStream.range(0, writes).forEach(_ -> restored.put("a", "other"));
 

@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedOperator {
   private static final int BULK_KEYS = 300;
   private static final int LEASES = 200;
-  private static final long LOCK_TTL_SECONDS = 4;
+  private static final long LOCK_TTL_SECONDS = 2;
 
   private final SimulatedTakeover history;
   private final Set<String> seen;
@@ -286,7 +286,7 @@ final class SimulatedOperator {
       assertThat(switchOver.call()).isTrue();
       var owner = LeaseGrpc.newBlockingStub(instance.served.client);
       long unheld =
-          owner.leaseGrant(grant.toBuilder().setTTL(LOCK_TTL_SECONDS + 1).build()).getID();
+          owner.leaseGrant(grant.toBuilder().setTTL(2 * LOCK_TTL_SECONDS + 1).build()).getID();
       history.await("the expiry of a lease without a holder", () -> !exists(owner, unheld));
       assertThat(holders.values())
           .as("the leases of the holders")

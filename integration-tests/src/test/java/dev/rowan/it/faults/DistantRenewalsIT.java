@@ -2,43 +2,91 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
+import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.LeaseSession;
+import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.SlowLink;
+import dev.rowan.it.SteadyLeader;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** One client's renewals share their commits, so a distant database doesn't limit their number. */
+/** One client's renewals share their round trips, so a slow link doesn't limit their number. */
 @Suite.Databases
+@Suite.Quorum
 final class DistantRenewalsIT {
   private static final int LEASES = 500;
+  private static final Duration ROUND_TRIP = Duration.ofMillis(40);
 
   @Test
   void renewalsOfOneStreamShareCommitsOverADistantPostgres() throws IOException {
     PostgresServer postgres = PostgresServer.shared();
     String near = postgres.newDatabase();
-    try (Server granting = Rowan.over(near);
-        Client client = granting.client()) {
-      for (long id = 1; id <= LEASES; id++) {
-        var _ =
-            client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+    try (Server granting = Rowan.over(near)) {
+      grantAll(granting);
+    }
+
+    try (var link = new SlowLink(postgres.port(), ROUND_TRIP);
+        Server server = Rowan.over(near.replace(":" + postgres.port(), ":" + link.port()))) {
+      assertRenewalsShareCommits(server, server);
+    }
+  }
+
+  @Test
+  void renewalsOfOneStreamAtAFollowerShareCommitsOfADistantLeader() throws IOException {
+    int firstPeer = Ports.free();
+    int secondPeer = Ports.free();
+    try (var toFirst = new SlowLink(firstPeer, ROUND_TRIP);
+        var toSecond = new SlowLink(secondPeer, ROUND_TRIP)) {
+      String cluster =
+          "a=%s,b=%s".formatted(Members.url(toFirst.port()), Members.url(toSecond.port()));
+      try (Server first = member("a", firstPeer, toFirst, cluster);
+          Server second = member("b", secondPeer, toSecond, cluster)) {
+        first.process().awaitReady();
+        second.process().awaitReady();
+        grantAll(first);
+        boolean firstLeads = Scrape.of(first.port()).value("etcd_server_is_leader") == 1;
+
+        assertRenewalsShareCommits(firstLeads ? second : first, firstLeads ? first : second);
       }
     }
-    try (var link = new SlowLink(postgres.port(), Duration.ofMillis(40));
-        Server server = Rowan.over(near.replace(":" + postgres.port(), ":" + link.port()));
-        Client client = server.client();
+  }
+
+  private static Server member(String name, int peerPort, SlowLink link, String cluster) {
+    return Rowan.member(
+        name,
+        peerPort,
+        cluster,
+        SteadyLeader.flags("--initial-advertise-peer-urls=" + Members.url(link.port())));
+  }
+
+  private static void grantAll(Server server) {
+    try (Client client = server.client()) {
+      var leases = LeaseGrpc.newFutureStub(client.lease().getChannel());
+      LongStream.rangeClosed(1, LEASES)
+          .mapToObj(
+              id -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build()))
+          .toList()
+          .forEach(Futures::getUnchecked);
+    }
+  }
+
+  private static void assertRenewalsShareCommits(Server called, Server committing) {
+    try (Client client = called.client();
         LeaseSession renewals = client.keepAlive()) {
-      double before = commits(server);
+      double before = commits(committing);
 
       LongStream.rangeClosed(1, LEASES).forEach(renewals::renew);
 
@@ -47,7 +95,7 @@ final class DistantRenewalsIT {
         assertThat(answer.message().getID()).isEqualTo(id);
         assertThat(answer.message().getTTL()).isEqualTo(600);
       }
-      assertThat(commits(server) - before).isLessThan(LEASES / 5.0);
+      assertThat(commits(committing) - before).isBetween(1.0, LEASES / 5.0);
     }
   }
 

@@ -14,6 +14,7 @@ import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
 import dev.rowan.follow.source.SourceLost;
 import dev.rowan.follow.source.SourceWatch;
+import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.CopyGap;
 import dev.rowan.proto.rowanpb.CopyGaps;
 import dev.rowan.proto.rowanpb.Ownership;
@@ -95,7 +96,7 @@ public final class Recopy {
     }
     Member member = source.connectAgain(inUse, ownership);
     try {
-      return copyFrom(member);
+      return copyFrom(member, ownership);
     } catch (IOException | CommandException | LogException e) {
       Duration longest = timing.compare().multipliedBy(PAUSE_COMPARES_MAX);
       pause = Comparators.min(longest, pause.multipliedBy(2).plus(timing.poll()));
@@ -109,10 +110,29 @@ public final class Recopy {
           .log("copying the source again failed; it is retried");
       return null;
     } catch (SnapshotDelta.Diverged e) {
-      throw new SourceLost(e.getMessage() + ". Was it restored from a backup?");
+      throw restored(ownership, e.getMessage());
     } finally {
       member.closeWhenIdle();
     }
+  }
+
+  /** Stores the verdict, so that a restart doesn't serve clients until it has found it again. */
+  private SourceLost restored(Ownership ownership, String evidence) throws InterruptedException {
+    String reason = evidence + ", so it was probably restored from a backup";
+    copy.note(restoredId(ownership), ByteString.copyFromUtf8(reason));
+    return new SourceLost(reason);
+  }
+
+  /** Throws {@link SourceLost} if a new copy has found that the source was restored. */
+  static void checkNotRestored(LocalCopy copy, Ownership ownership) {
+    ByteString reason = copy.store.replica().rows().get(restoredId(ownership));
+    if (reason != null) {
+      throw new SourceLost(reason.toStringUtf8());
+    }
+  }
+
+  private static ByteString restoredId(Ownership ownership) {
+    return ByteString.copyFromUtf8("restored/" + ownership.getTakeovers());
   }
 
   private boolean isDue(Ownership ownership) {
@@ -129,13 +149,22 @@ public final class Recopy {
   }
 
   /** The watch begins before the snapshot, because another compaction could overtake the import. */
-  private @Nullable SourceWatch copyFrom(Member member)
+  private @Nullable SourceWatch copyFrom(Member member, Ownership ownership)
       throws IOException,
           CommandException,
           LogException,
           SnapshotDelta.Diverged,
           InterruptedException {
-    long bytes = member.status().getDbSize();
+    StatusResponse status = member.status();
+    long missed = status.getHeader().getRevision() - copy.revision();
+    // Each revision of etcd takes an entry of its log, except those that a restore skips.
+    if (missed > status.getRaftIndex() && !member.isRowan()) {
+      throw restored(
+          ownership,
+          "the source is %d revisions ahead of the copy, and its log has had only %d entries"
+              .formatted(missed, status.getRaftIndex()));
+    }
+    long bytes = status.getDbSize();
     TempFile.checkSpace(directory, bytes);
     long watchedAfter = member.revision();
     SourceWatch watch = SourceWatch.open(member, watchedAfter + 1, directory);

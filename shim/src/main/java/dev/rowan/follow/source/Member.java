@@ -1,6 +1,8 @@
 package dev.rowan.follow.source;
 
 import com.google.common.collect.Iterables;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -61,6 +63,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +89,8 @@ public final class Member implements AutoCloseable {
 
   /** Leases that are fetched at a time. */
   public static final int LEASES_AT_ONCE = 200;
+
+  private static final int FINGERPRINT_KEYS = 100;
 
   public final LiveEtcd etcd;
   private final long clusterId;
@@ -170,10 +175,12 @@ public final class Member implements AutoCloseable {
 
   /**
    * A binary search. Its reads are serializable: each other one would wait for the source's log.
+   * The newest revision is not read that way, because etcd's gRPC proxy would answer from its
+   * cache.
    */
   private long oldestAfter(long compacted) {
     long gone = compacted;
-    long kept = read(0, true).getRevision();
+    long kept = revision();
     while (kept - gone > 1) {
       long middle = gone + (kept - gone) / 2;
       try {
@@ -202,6 +209,23 @@ public final class Member implements AutoCloseable {
   private ResponseHeader read(long revision, boolean serializable) {
     var request = noKeys().setRevision(revision).setSerializable(serializable).build();
     return checked(soon(KVGrpc::newBlockingStub).range(request).getHeader());
+  }
+
+  /** A hash of the first keys at a revision, and of the revisions that changed them. */
+  public ByteString fingerprint(long revision) {
+    var first =
+        RangeRequest.newBuilder()
+            .setKey(ALL)
+            .setRangeEnd(ALL)
+            .setRevision(revision)
+            .setKeysOnly(true)
+            .setLimit(FINGERPRINT_KEYS);
+    RangeResponse keys = soon(KVGrpc::newBlockingStub).range(first.build());
+    Hasher hash = Hashing.sha256().newHasher().putLong(keys.getCount());
+    keys.getKvsList()
+        .forEach(
+            kv -> hash.putBytes(kv.getKey().asReadOnlyByteBuffer()).putLong(kv.getModRevision()));
+    return ByteString.copyFrom(hash.hash().asBytes());
   }
 
   /** Tests whether the member serves the source. Doesn't block, and fails as a call would. */
@@ -244,13 +268,21 @@ public final class Member implements AutoCloseable {
 
   /** Whether the member is a Rowan that follows another store, or is frozen. */
   public boolean follows() {
+    return rowanPhase().orElse(Ownership.Phase.OWN) != Ownership.Phase.OWN;
+  }
+
+  public boolean isRowan() {
+    return rowanPhase().isPresent();
+  }
+
+  private Optional<Ownership.Phase> rowanPhase() {
     try {
       var request = HistoryResourcesRequest.getDefaultInstance();
-      return soon(HistoryGrpc::newBlockingStub).resources(request).getFollow().getPhase()
-          != Ownership.Phase.OWN;
+      return Optional.of(
+          soon(HistoryGrpc::newBlockingStub).resources(request).getFollow().getPhase());
     } catch (StatusRuntimeException e) {
       if (LiveEtcd.notServed(e.getStatus())) {
-        return false;
+        return Optional.empty();
       }
       throw e;
     }

@@ -1,7 +1,7 @@
 package dev.rowan.follow.takeover;
 
-import com.google.common.collect.Lists;
-import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.follow.copy.LocalCopy;
 import dev.rowan.follow.copy.Timing;
 import dev.rowan.follow.source.Calls;
@@ -9,20 +9,11 @@ import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
 import dev.rowan.follow.source.SourceLost;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
-import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.model.FollowRows;
-import dev.rowan.store.request.Command;
 import dev.rowan.support.Throttle;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,36 +23,31 @@ import org.slf4j.LoggerFactory;
  * rowan-follow-former}.
  *
  * <p>The fence is raised again if it was lifted, as a maintenance job does after a defragmentation.
- * The fence doesn't stop renewals, so a forgotten client would believe that it still holds its
- * lock. Therefore a lease doesn't expire here while the source renews it.
+ * {@link FencedLeases} covers the renewals, which the fence doesn't stop.
+ *
+ * <p>etcd derives its cluster ID from its flags, so a new cluster at the same address has the same
+ * one. The keys at the switch's revision tell them apart, and the new one is left alone.
  */
 public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
 
-  /** A lease counts as renewed if it ends this much later. etcd reports whole seconds. */
-  private static final Duration RENEWAL_MIN = Duration.ofMillis(1500);
+  /** Stands in for the source's fingerprint once another cluster has taken its place. */
+  private static final ByteString REPLACED = ByteString.copyFromUtf8("replaced");
 
   private final LocalCopy copy;
   private final Source source;
   private final Timing timing;
   private final Throttle loggedChange;
-  private final Throttle loggedRenewal;
-
-  /** The leases that are alive at the source; null until they are listed. */
-  private @Nullable Map<Long, Expiry> leases;
-
+  private final FencedLeases leases;
   private long takeovers;
   private volatile boolean changed;
-
-  /** When a lease ends at the source, and when it is looked at again. */
-  private record Expiry(long nanos, long dueNanos) {}
 
   public FormerSource(LocalCopy copy, Source source, Timing timing) {
     this.copy = copy;
     this.source = source;
     this.timing = timing;
     loggedChange = new Throttle(timing.compare());
-    loggedRenewal = new Throttle(timing.compare());
+    leases = new FencedLeases(copy, timing);
   }
 
   /** Whether the source was writable, or had later writes, at the last look. Any thread. */
@@ -73,10 +59,11 @@ public final class FormerSource {
     Ownership ownership = copy.ownership();
     if (!FollowRows.owns(ownership) || takeovers != ownership.getTakeovers()) {
       takeovers = ownership.getTakeovers();
-      leases = null;
+      leases.forget();
       changed = false;
     }
-    if (!FollowRows.owns(ownership)) {
+    if (!FollowRows.owns(ownership) || REPLACED.equals(fingerprint(ownership))) {
+      changed = false;
       return timing.compare();
     }
     Member member = null;
@@ -88,7 +75,7 @@ public final class FormerSource {
       // It is stopped, as it should be, or another instance reaches it.
       log.atDebug().setCause(e).log("the former source doesn't answer");
       changed = false;
-      leases = null;
+      leases.forget();
       if (member == null) {
         return timing.compare();
       }
@@ -101,6 +88,9 @@ public final class FormerSource {
   private void guard(Member member, Ownership ownership) throws InterruptedException {
     boolean fences = ownership.getFence() != 0;
     boolean writable = !member.isFenced();
+    if (fences && (writable || fingerprint(ownership) == null) && !isSource(member, ownership)) {
+      return;
+    }
     if (writable && fences && Calls.await(copy.confirmed()).equals(ownership)) {
       member.fence(AlarmAction.ACTIVATE, ownership.getFence());
       if (!member.isFenced()) {
@@ -121,50 +111,42 @@ public final class FormerSource {
           .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
     }
     if (fences) {
-      keepLeases(member);
+      leases.keep(member);
     }
   }
 
-  /** Looks at each lease when half of its remaining time has passed. */
-  private void keepLeases(Member member) throws InterruptedException {
-    Map<Long, Expiry> known = leases == null ? new HashMap<>() : leases;
-    long now = timing.clock().nanoTime();
-    Collection<Long> due =
-        leases == null
-            ? member.leaseIds()
-            : List.copyOf(Maps.filterValues(known, expiry -> now - expiry.dueNanos >= 0).keySet());
-    List<Long> renewed = new ArrayList<>();
-    member
-        .timesToLive(due)
-        .forEach((id, lease) -> {
-          Expiry before = known.remove(id);
-          long leftNanos = TimeUnit.SECONDS.toNanos(lease.getTTL());
-          if (lease.getTTL() > 0 || (lease.getTTL() == 0 && lease.getGrantedTTL() > 0)) {
-            known.put(id, new Expiry(now + leftNanos, now + leftNanos / 2));
-          }
-          if (lease.getTTL() > 0
-              && (before == null || now + leftNanos - before.nanos > RENEWAL_MIN.toNanos())) {
-            renewed.add(id);
-          }
-        });
-    if (leases != null && !renewed.isEmpty() && loggedRenewal.passes()) {
+  private static ByteString fingerprintId(Ownership ownership) {
+    return ByteString.copyFromUtf8("former/" + ownership.getFence());
+  }
+
+  private @Nullable ByteString fingerprint(Ownership ownership) {
+    return copy.store.replica().rows().get(fingerprintId(ownership));
+  }
+
+  /** Compares a member with the fingerprint that the first look after the switch has stored. */
+  private boolean isSource(Member member, Ownership ownership) throws InterruptedException {
+    ByteString known = fingerprint(ownership);
+    ByteString seen;
+    try {
+      seen = member.fingerprint(ownership.getTakenRevision());
+    } catch (StatusRuntimeException e) {
+      if (Member.is(e, EtcdError.COMPACTED)) {
+        return true;
+      }
+      if (!Member.is(e, EtcdError.FUTURE_REVISION)) {
+        throw e;
+      }
+      seen = REPLACED;
+    }
+    boolean same = !seen.equals(REPLACED) && (known == null || known.equals(seen));
+    if (known == null || !same) {
+      copy.note(fingerprintId(ownership), same ? seen : REPLACED);
+    }
+    if (!same) {
       log.atWarn()
-          .addKeyValue("lease", Long.toHexString(renewed.getFirst()))
-          .log(
-              "a client still renews leases at the fenced source, so they are kept. Stop the source");
+          .addKeyValue("url", member)
+          .log("another cluster has the former source's address, and is not fenced");
     }
-    leases = known;
-    renew(renewed);
-  }
-
-  private void renew(List<Long> ids) throws InterruptedException {
-    for (List<Long> part : Lists.partition(ids, Member.LEASES_AT_ONCE)) {
-      CompletableFuture<?>[] renewals =
-          part.stream()
-              .map(id -> LeaseKeepAliveRequest.newBuilder().setID(id).build())
-              .map(request -> copy.store.submit(new Command.LeaseKeepAlive(request)))
-              .toArray(CompletableFuture[]::new);
-      Calls.await(CompletableFuture.allOf(renewals));
-    }
+    return same;
   }
 }

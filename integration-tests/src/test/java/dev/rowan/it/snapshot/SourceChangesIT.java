@@ -1,0 +1,145 @@
+package dev.rowan.it.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Etcd;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
+import dev.rowan.it.Members;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
+import dev.rowan.it.Server;
+import dev.rowan.it.clients.Program;
+import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A follower whose etcd is rebuilt, restored or behind etcd's gRPC proxy. */
+@Suite.Follow
+final class SourceChangesIT {
+  private final int port = Ports.free();
+  private final int peerPort = Ports.free();
+  private final String cluster = "source=" + Members.url(peerPort);
+
+  /** Each of these has the same address and the same cluster ID. */
+  private Server etcd(String... flags) {
+    Server etcd = Etcd.member("source", port, peerPort, cluster, Members.url(peerPort), flags);
+    etcd.process().awaitReady();
+    return etcd;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void newClusterAtTheFormerSourcesAddressIsNotFenced(int writes) {
+    String[] flags = {"--follow=" + Members.url(port)};
+    String file = Rowan.newFile();
+    try (Server etcd = etcd();
+        Server rowan = Rowan.over(file, flags)) {
+      Tools.etcdctl(rowan, "put", "old", "1");
+      Embedded.output("switch", "--observe=0s", "--endpoints=" + Members.url(rowan.port()));
+      Tools.etcdctl(etcd, "alarm", "disarm");
+      await().until(() -> rowan.process().log().contains("raised it again"));
+    }
+
+    try (Server rebuilt = etcd()) {
+      IntStream.range(0, writes).forEach(_ -> Tools.etcdctl(rebuilt, "put", "new", "1"));
+      try (Server rowan = Rowan.over(file, flags);
+          Client client = rebuilt.client()) {
+        await().until(() -> rowan.process().log().contains("another cluster has the former"));
+
+        assertThat(client.kv().put(Requests.put("new", "2").build()).getHeader().getRevision())
+            .isEqualTo(writes + 2);
+        assertThat(Scrape.of(rowan.port()).value("rowan_follow_source_changed")).isZero();
+      }
+    }
+  }
+
+  @Test
+  void etcdThatWasRestoredWithARaisedRevisionDoesNotOverwriteTheCopy() {
+    Path folder = Server.newFolder("restored");
+    String snapshot = folder.resolve("snapshot").toString();
+    String data = "--data-dir=" + folder.resolve("data");
+    try (Server etcd = etcd();
+        Server rowan = Rowan.overSqlite(TakeoverIT.follow(etcd));
+        Client client = rowan.client()) {
+      Tools.etcdctl(etcd, "put", "saved", "1");
+      Tools.etcdctl(etcd, "snapshot", "save", snapshot);
+      Tools.etcdctl(rowan, "put", "acknowledged", "1");
+      etcd.process().kill();
+      Program restore =
+          Program.run(
+              GoProgram.ETCDUTL,
+              "",
+              List.of(
+                  "snapshot",
+                  "restore",
+                  snapshot,
+                  data,
+                  "--name=source",
+                  "--initial-cluster=" + cluster,
+                  "--initial-advertise-peer-urls=" + Members.url(peerPort),
+                  "--bump-revision=1000000000",
+                  "--mark-compacted"));
+      assertThat(restore.status()).as(restore.output()).isZero();
+
+      try (Server _ = etcd(data)) {
+        assertThat(rowan.process().awaitExit()).isOne();
+        assertThat(rowan.process().log()).contains("restored from a backup");
+      }
+
+      rowan.process().startAgain();
+      Embedded.output(
+          "switch", "--force", "--accept-incomplete", "--endpoints=" + Members.url(rowan.port()));
+      assertThat(
+              client.kv().withWaitForReady().range(Requests.get("acknowledged").build()).getCount())
+          .isOne();
+    }
+  }
+
+  /** The proxy answers serializable reads from its cache. */
+  @Test
+  void compactionsBehindTheProxyCostFewCalls() {
+    int proxyPort = Ports.free();
+    List<String> command =
+        List.of(
+            GoBinaries.path(GoProgram.ETCD).toString(),
+            "grpc-proxy",
+            "start",
+            "--endpoints=127.0.0.1:" + port,
+            "--listen-addr=127.0.0.1:" + proxyPort,
+            "--data-dir=" + Server.newFolder("proxy"));
+    try (Server etcd = etcd();
+        Client direct = etcd.client();
+        ServerProcess _ =
+            ServerProcess.start(command, etcd.folder().resolve("proxy.log"), "started gRPC proxy")
+                .awaitReady();
+        Server rowan = Embedded.overSqlite("--follow=" + Members.url(proxyPort));
+        Client client = rowan.client()) {
+      for (int round = 0; round < 5; round++) {
+        long head = client.kv().put(Requests.put("a", "1").build()).getHeader().getRevision();
+        var _ = direct.kv().compact(CompactionRequest.newBuilder().setRevision(head).build());
+        double before = ranges(etcd);
+
+        assertThat(client.kv().range(Requests.get("a").build()).getHeader().getRevision())
+            .isEqualTo(head);
+
+        assertThat(ranges(etcd) - before).isLessThan(100);
+      }
+    }
+  }
+
+  private static double ranges(Server etcd) {
+    return Scrape.of(etcd.port()).value("etcd_mvcc_range_total");
+  }
+}

@@ -1,0 +1,115 @@
+package dev.rowan.follow.takeover;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import dev.rowan.follow.copy.LocalCopy;
+import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.Calls;
+import dev.rowan.follow.source.Member;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Deadline;
+import dev.rowan.store.request.Command;
+import dev.rowan.support.Throttle;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the store's leases alive for as long as the fenced source does. The fence doesn't stop
+ * renewals, so a forgotten client there would believe that it still holds its lock.
+ *
+ * <p>After each look, a lease ends no earlier here than it does at the source. The next look comes
+ * after half of its remaining time. Used by the thread of the {@link FormerSource}.
+ */
+final class FencedLeases {
+  private static final Logger log = LoggerFactory.getLogger(FencedLeases.class);
+
+  /** etcd rounds the remaining time down to seconds. */
+  private static final Duration ROUNDING = Duration.ofSeconds(1);
+
+  private final LocalCopy copy;
+  private final Clock clock;
+  private final Throttle loggedRenewal;
+
+  /** The leases that are alive at the source; null until they are listed. */
+  private @Nullable Map<Long, Lease> leases;
+
+  /**
+   * @param firstEnd the latest time at which the source ends it without another renewal
+   * @param endHere the earliest time at which this store ends it
+   */
+  private record Lease(Deadline firstEnd, Deadline endHere, Deadline nextLook) {}
+
+  FencedLeases(LocalCopy copy, Timing timing) {
+    this.copy = copy;
+    this.clock = timing.clock();
+    loggedRenewal = new Throttle(timing.compare());
+  }
+
+  /** Lists the leases again at the next look. */
+  void forget() {
+    leases = null;
+  }
+
+  /** Looks at the leases that are due, and renews those that would end too early. Blocks. */
+  void keep(Member member) throws InterruptedException {
+    Map<Long, Lease> known = leases == null ? new HashMap<>() : leases;
+    Collection<Long> due =
+        leases == null
+            ? member.leaseIds()
+            : List.copyOf(Maps.filterValues(known, lease -> lease.nextLook.hasPassed()).keySet());
+    List<Long> renewed = new ArrayList<>();
+    member
+        .timesToLive(due)
+        .forEach((id, there) -> {
+          Lease before = known.remove(id);
+          if (there.getTTL() >= 0 && there.getGrantedTTL() > 0) {
+            Lease now = look(there, before);
+            known.put(id, now);
+            if (before == null || !now.endHere.equals(before.endHere)) {
+              renewed.add(id);
+            }
+          }
+        });
+    leases = known;
+    renew(renewed);
+  }
+
+  private Lease look(LeaseTimeToLiveResponse there, @Nullable Lease before) {
+    Duration left = Duration.ofSeconds(there.getTTL());
+    Duration leftAtMost = left.plus(ROUNDING);
+    Deadline afterRenewal = clock.after(Duration.ofSeconds(there.getGrantedTTL()));
+    Deadline nextLook = clock.after(left.dividedBy(2));
+    if (before == null) {
+      return new Lease(clock.after(leftAtMost), afterRenewal, nextLook);
+    }
+    if (left.compareTo(before.firstEnd.remaining().plus(ROUNDING)) > 0 && loggedRenewal.passes()) {
+      log.atWarn()
+          .addKeyValue("lease", Long.toHexString(there.getID()))
+          .log(
+              "a client still renews leases at the fenced source, so they are kept. Stop the source");
+    }
+    boolean endsEarly = before.endHere.remaining().compareTo(leftAtMost) < 0;
+    return new Lease(before.firstEnd, endsEarly ? afterRenewal : before.endHere, nextLook);
+  }
+
+  private void renew(List<Long> ids) throws InterruptedException {
+    for (List<Long> part : Lists.partition(ids, Member.LEASES_AT_ONCE)) {
+      CompletableFuture<?>[] renewals =
+          part.stream()
+              .map(id -> LeaseKeepAliveRequest.newBuilder().setID(id).build())
+              .map(request -> copy.store.submit(new Command.LeaseKeepAlive(request)))
+              .toArray(CompletableFuture[]::new);
+      Calls.await(CompletableFuture.allOf(renewals));
+    }
+  }
+}
