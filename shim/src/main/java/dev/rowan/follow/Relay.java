@@ -30,6 +30,7 @@ import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.tracing.CallTrace;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -114,6 +115,7 @@ final class Relay implements AutoCloseable {
   private final class Call<R> extends TimedCall {
     final Command.OfClient<R> command;
     final Caller caller;
+    final Context client = Context.current();
     final StreamObserver<R> reply;
     private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
@@ -301,6 +303,7 @@ final class Relay implements AutoCloseable {
     }
     member.send(
         call.command,
+        call.client,
         timing.requestMax(),
         (int) Math.min(Integer.MAX_VALUE, memory.responseBytes()),
         Replies.of(
@@ -369,6 +372,9 @@ final class Relay implements AutoCloseable {
     } else if (!switched && !copied && !FollowRows.isOvertaken(now)) {
       awaitCopy(call, response, under);
     } else if (isKept(revision, under, now)) {
+      if (!copied) {
+        copy.store.replica().noteUncopied(revision);
+      }
       call.respond(withHeader(response, copy.store.identity().header(revision)));
     } else {
       call.fail(EtcdError.TIMED_OUT_LEADER_FAILED.exception());

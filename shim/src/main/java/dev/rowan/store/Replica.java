@@ -50,6 +50,11 @@ public final class Replica {
     parts.hub.skipTo(compactRevision);
   }
 
+  /** Notes that a client has seen a revision which the store will only get later. */
+  public void noteUncopied(long revision) {
+    parts.hub.beginAfter(revision);
+  }
+
   /** Writes the later revisions of the source, and finishes the filling. */
   public interface Extension {
     void write(Filling filling) throws LogException;

@@ -523,6 +523,26 @@ class FollowerTest {
   }
 
   @Test
+  void watchWithoutARevisionDuringANewCopyBeginsAfterTheAcknowledgedWrites() throws Exception {
+    Running source = source();
+    follower().stop();
+    markAsOvertaken(100);
+    Running follower = follower();
+    IntStream.range(0, 100).forEach(_ -> source.put("direct", "1"));
+    long relayed = follower.put("relayed", "1");
+    var created = new CompletableFuture<WatchResponse>();
+
+    WatchGrpc.newStub(follower.channel)
+        .watch(Replies.of(created::complete, created::completeExceptionally))
+        .onNext(
+            WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Member.ALL))
+                .build());
+
+    assertThat(created.join().getHeader().getRevision()).isEqualTo(relayed);
+  }
+
+  @Test
   void sourceServesDuringANewCopyAndForceThenNeedsASecondFlag() throws Exception {
     Running source = source();
     source.put("copied", "1");

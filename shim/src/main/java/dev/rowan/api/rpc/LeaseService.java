@@ -14,6 +14,7 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.store.Store;
 import dev.rowan.store.request.Credentials;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
+    /** Identifies this stream to a follower, which relays its renewals on streams of their own. */
+    private final Context.CancellableContext session = Context.current().withCancellation();
+
     /** Completes once every request so far is answered. Used by the call's thread. */
     private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
 
@@ -68,10 +72,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void onNext(LeaseKeepAliveRequest request) {
       var renewed = new CompletableFuture<LeaseKeepAliveResponse>();
-      store.leaseKeepAlive(
-          request,
-          Credentials.current(),
-          Replies.of(renewed::complete, renewed::completeExceptionally));
+      session.run(() ->
+          store.leaseKeepAlive(
+              request,
+              Credentials.current(),
+              Replies.of(renewed::complete, renewed::completeExceptionally)));
       // After a failure, the later stages don't run.
       answered = answered.thenCompose(_ -> renewed.whenComplete(this::answer).thenRun(() -> {}));
     }
@@ -81,6 +86,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         call.onNext(response);
         call.request(1);
       } else {
+        session.close();
         call.onError(failure);
       }
     }
@@ -88,11 +94,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void onError(Throwable t) {
       // The client has gone. Nobody gets the answers to the renewals that are in progress.
+      session.close();
     }
 
     @Override
     public void onCompleted() {
-      var _ = answered.thenRun(call::onCompleted);
+      var _ = answered.thenRun(session::close).thenRun(call::onCompleted);
     }
   }
 

@@ -401,9 +401,13 @@ public final class Member implements AutoCloseable {
   /** Sends a client's command once. Doesn't block, and the reply must not either. */
   @SuppressWarnings("unchecked") // each case has the response of its command
   public <R> void send(
-      Command.OfClient<R> command, Duration atMost, int answerBytesMax, StreamObserver<R> reply) {
+      Command.OfClient<R> command,
+      Context client,
+      Duration atMost,
+      int answerBytesMax,
+      StreamObserver<R> reply) {
     if (command instanceof Command.LeaseKeepAlive(LeaseKeepAliveRequest request)) {
-      renewals.send(request, atMost, (StreamObserver<LeaseKeepAliveResponse>) reply);
+      renewals.send(request, client, atMost, (StreamObserver<LeaseKeepAliveResponse>) reply);
       return;
     }
     MethodDescriptor<?, ?> method =

@@ -1,5 +1,6 @@
 package dev.rowan.follow.source;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -10,11 +11,12 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * blocks.
  *
  * <p>etcd answers a stream's renewals one by one, in order, and a member that doesn't lead forwards
- * each of them. So the leases are spread over several long-lived streams.
+ * each of them. The renewal of an expired lease even holds up its stream until the lease is
+ * revoked. So each stream of a client has a few long-lived streams of its own, which end with it.
  *
  * <p>etcd's gRPC proxy answers only a stream's first renewal of a lease at once. It answers the
  * next one after up to a third of the time to live, and cancels a stream that is half closed. So
@@ -30,13 +33,16 @@ import org.jspecify.annotations.Nullable;
  * open until the answer.
  */
 final class Renewals {
-  /** Streams to one member. Each carries 100 renewals a second if its leader is 10 ms away. */
-  private static final int STREAMS = 32;
+  /**
+   * Streams for one stream of a client. Each carries 100 renewals a second if its leader is 10 ms
+   * away.
+   */
+  private static final int STREAMS = 8;
 
   private final Channel channel;
 
   /** Guarded by this. */
-  private final @Nullable RenewalStream[] lasting = new RenewalStream[STREAMS];
+  private final Map<Context, Map<Integer, RenewalStream>> lasting = new HashMap<>();
 
   private volatile boolean keepsOpen;
   private volatile boolean closed;
@@ -53,14 +59,18 @@ final class Renewals {
   /**
    * Sends a renewal.
    *
+   * @param client is cancelled when the client's stream ends
    * @param atMost for a stream of its own. A long-lived one ends with its connection
    * @param reply must not block
    */
   void send(
       LeaseKeepAliveRequest request,
+      Context client,
       Duration atMost,
       StreamObserver<LeaseKeepAliveResponse> reply) {
-    if (!keepsOpen || !sendOnLasting(request, reply)) {
+    if (!keepsOpen
+        || !(client instanceof Context.CancellableContext)
+        || !sendOnLasting(request, client, reply)) {
       var own = new RenewalStream(stub().withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS));
       if (!own.send(request, reply)) {
         reply.onError(own.failure());
@@ -70,20 +80,35 @@ final class Renewals {
   }
 
   private boolean sendOnLasting(
-      LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> reply) {
+      LeaseKeepAliveRequest request, Context client, StreamObserver<LeaseKeepAliveResponse> reply) {
     int slot = Math.floorMod(Long.hashCode(request.getID()), STREAMS);
     RenewalStream stream;
+    boolean first;
     synchronized (this) {
-      stream = lasting[slot];
       if (closed) {
         return false;
       }
-      if (stream == null || stream.hasEnded()) {
-        stream = new RenewalStream(stub());
-        lasting[slot] = stream;
-      }
+      first = !lasting.containsKey(client);
+      stream =
+          lasting
+              .computeIfAbsent(client, _ -> new HashMap<>())
+              .compute(
+                  slot,
+                  (_, open) -> open == null || open.hasEnded() ? new RenewalStream(stub()) : open);
     }
-    return stream.send(request, reply);
+    boolean sent = stream.send(request, reply);
+    if (first) {
+      client.addListener(this::retire, MoreExecutors.directExecutor());
+    }
+    return sent;
+  }
+
+  private void retire(Context client) {
+    Map<Integer, RenewalStream> streams;
+    synchronized (this) {
+      streams = Objects.requireNonNullElse(lasting.remove(client), Map.of());
+    }
+    streams.values().forEach(RenewalStream::retire);
   }
 
   private LeaseGrpc.LeaseStub stub() {
@@ -95,7 +120,8 @@ final class Renewals {
     List<RenewalStream> open;
     synchronized (this) {
       closed = true;
-      open = Stream.of(lasting).filter(Objects::nonNull).toList();
+      open = lasting.values().stream().flatMap(streams -> streams.values().stream()).toList();
+      lasting.clear();
     }
     open.forEach(RenewalStream::abort);
   }

@@ -189,6 +189,11 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     execute(open -> open.skipTo(compactRevision));
   }
 
+  /** Lets later watches without a start revision begin after one that the store still lacks. */
+  public void beginAfter(long revision) {
+    execute(open -> open.beginAfter(revision));
+  }
+
   /** Runs a task on the hub's thread, after the commits that are in the queue. */
   void execute(Consumer<WatchStreams> task) {
     tasks.add(() -> task.accept(streams));

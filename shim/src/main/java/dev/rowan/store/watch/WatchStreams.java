@@ -15,6 +15,9 @@ final class WatchStreams {
   /** A compact revision that the store is about to skip to; 0 if there is none. */
   private long skippedTo;
 
+  /** The newest revision that clients know of before the store has it. */
+  private long announced;
+
   WatchStreams(
       WatchedStore store,
       SyncedWatchers synced,
@@ -62,7 +65,11 @@ final class WatchStreams {
 
   /** The newest revision that a client can have read. Its events may still be in the queue. */
   long currentRevision() {
-    return Math.max(store.index().view().revision(), skippedTo);
+    return Math.max(store.index().view().revision(), announced);
+  }
+
+  void beginAfter(long revision) {
+    announced = Math.max(announced, revision);
   }
 
   /**
@@ -80,6 +87,7 @@ final class WatchStreams {
   /** Cancels the watchers that need revisions before a compact revision, now and later. */
   void skipTo(long compactRevision) {
     skippedTo = compactRevision;
+    beginAfter(compactRevision);
     for (WatchStream stream : streams) {
       List.copyOf(stream.watchers().values()).forEach(this::cancelIfSkipped);
     }

@@ -1,0 +1,116 @@
+package dev.rowan.follow.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Renewals at a member that holds up a stream at an expired lease, as etcd does. */
+class RenewalsTest {
+  private static final long EXPIRED = 8;
+
+  private final AtomicInteger openStreams = new AtomicInteger();
+  private Server server;
+  private ManagedChannel channel;
+  private Renewals renewals;
+
+  private final class Leases extends LeaseGrpc.LeaseImplBase {
+    @Override
+    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+        StreamObserver<LeaseKeepAliveResponse> reply) {
+      openStreams.incrementAndGet();
+      return new StreamObserver<>() {
+        private boolean heldUp;
+
+        @Override
+        public void onNext(LeaseKeepAliveRequest request) {
+          heldUp |= request.getID() == EXPIRED;
+          if (!heldUp) {
+            reply.onNext(LeaseKeepAliveResponse.newBuilder().setID(request.getID()).build());
+          }
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+          openStreams.decrementAndGet();
+        }
+
+        @Override
+        public void onCompleted() {
+          openStreams.decrementAndGet();
+          reply.onCompleted();
+        }
+      };
+    }
+  }
+
+  @BeforeEach
+  void connect() throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    server =
+        InProcessServerBuilder.forName(name)
+            .directExecutor()
+            .addService(new Leases())
+            .build()
+            .start();
+    channel = InProcessChannelBuilder.forName(name).build();
+    renewals = new Renewals(channel);
+    renewals.keepStreamsOpen();
+  }
+
+  @AfterEach
+  void disconnect() {
+    channel.shutdownNow();
+    server.shutdownNow();
+  }
+
+  private CompletableFuture<LeaseKeepAliveResponse> renew(Context client, long id) {
+    var renewed = new CompletableFuture<LeaseKeepAliveResponse>();
+    renewals.send(
+        LeaseKeepAliveRequest.newBuilder().setID(id).build(),
+        client,
+        Duration.ofMinutes(1),
+        Replies.of(renewed::complete, renewed::completeExceptionally));
+    return renewed;
+  }
+
+  @Test
+  void expiredLeaseOfOneClientDoesNotHoldUpAnother() {
+    try (var stalled = Context.ROOT.withCancellation();
+        var healthy = Context.ROOT.withCancellation()) {
+      var blocked = renew(stalled, EXPIRED);
+
+      for (long id = EXPIRED + 1; id < 100; id++) {
+        assertThat(renew(healthy, id).join().getID()).isEqualTo(id);
+      }
+      assertThat(blocked).isNotDone();
+    }
+  }
+
+  @Test
+  void streamIsReusedUntilItsClientLeaves() {
+    try (var client = Context.ROOT.withCancellation()) {
+      var _ = renew(client, 1).join();
+      var _ = renew(client, 1).join();
+
+      assertThat(openStreams).hasValue(1);
+    }
+    await().until(() -> openStreams.get() == 0);
+  }
+}
