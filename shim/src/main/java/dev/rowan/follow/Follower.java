@@ -209,7 +209,8 @@ public final class Follower implements Upstream, AutoCloseable {
 
   @Override
   public boolean hasLeader() {
-    return !FollowRows.follows(copy.ownership()) || (!poller.isLeaderless() && mayServe());
+    return !FollowRows.follows(copy.ownership())
+        || (!poller.isLeaderless() && mayServe() && !recopy.isFailing());
   }
 
   @Override

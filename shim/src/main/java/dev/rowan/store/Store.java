@@ -380,8 +380,11 @@ public final class Store implements AutoCloseable {
 
   /** As {@link #whenLinearizable}, for health checks. They also fail while nothing commits. */
   public void whenHealthy(LinearizableRead read) {
+    Upstream upstream = parts.upstream;
     if (parts.cluster.isStalled()) {
       read.reject(EtcdError.TIMED_OUT.exception());
+    } else if (upstream != null && !upstream.hasLeader()) {
+      read.reject(EtcdError.NO_LEADER.exception());
     } else {
       whenLinearizable(
           LinearizableRead.of(

@@ -543,6 +543,29 @@ class FollowerTest {
   }
 
   @Test
+  void followerWhoseNewCopyFailsHasNoLeaderButStillRelays() throws Exception {
+    Running source = source();
+    follower().stop();
+    source.put("a", "1");
+    compact(source, source.put("a", "2"));
+    // The source can't write a snapshot without its directory.
+    Files.move(folder.resolve("source"), folder.resolve("moved"));
+
+    Running follower = follower();
+
+    await()
+        .until(() ->
+            page(follower, "/health").contains("RAFT NO LEADER")
+                && follower.state().getRecopying());
+    assertThat(page(follower, "/readyz")).contains("no leader");
+    assertThat(follower.get("a")).containsExactly("2");
+    Files.move(folder.resolve("moved"), folder.resolve("source"));
+    await()
+        .until(
+            () -> page(follower, "/health").contains("true") && !follower.state().getRecopying());
+  }
+
+  @Test
   void sourceServesDuringANewCopyAndForceThenNeedsASecondFlag() throws Exception {
     Running source = source();
     source.put("copied", "1");
@@ -552,7 +575,6 @@ class FollowerTest {
 
     long relayed = follower.put("relayed", "1");
     assertThat(follower.get("relayed")).containsExactly("1");
-    assertThat(page(follower, "/health")).contains("true");
     var cancelled = new CompletableFuture<WatchResponse>();
     WatchGrpc.newStub(follower.channel)
         .watch(

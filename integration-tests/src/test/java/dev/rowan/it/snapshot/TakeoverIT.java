@@ -169,7 +169,12 @@ final class TakeoverIT {
           Server other = kind.equals("sqlite") ? null : Embedded.over(database, flags);
           Client client = (other == null ? one : other).client()) {
         var _ = client.kv().put(Requests.put("relayed", "1").setLease(lease).build());
-        await().until(() -> Scrape.of(one.port()).value("rowan_follow_recopying") == 0);
+        await()
+            .until(() -> {
+              Scrape metrics = Scrape.of(one.port());
+              assertThat(metrics.value("etcd_server_has_leader")).isOne();
+              return metrics.value("rowan_follow_recopying") == 0;
+            });
 
         var stored = Requests.all().setSerializable(true).build();
         await()

@@ -61,7 +61,7 @@ public final class Recopy {
 
   private long noticedNanos;
   private long dueNanos;
-  private Duration pause = Duration.ZERO;
+  private volatile Duration pause = Duration.ZERO;
 
   /**
    * Prepares for new copies.
@@ -77,6 +77,13 @@ public final class Recopy {
 
   Path directory() {
     return directory;
+  }
+
+  /**
+   * Whether a copy is needed, and an attempt has failed. Watches get no events then. Any thread.
+   */
+  public boolean isFailing() {
+    return pause.isPositive() && copy.revision() < copy.ownership().getOvertakenAt();
   }
 
   /** How many copies this process has made. Any thread. */
@@ -96,7 +103,9 @@ public final class Recopy {
     }
     Member member = source.connectAgain(inUse, ownership);
     try {
-      return copyFrom(member, ownership);
+      SourceWatch watch = copyFrom(member, ownership);
+      pause = Duration.ZERO;
+      return watch;
     } catch (IOException | CommandException | LogException e) {
       Duration longest = timing.compare().multipliedBy(PAUSE_COMPARES_MAX);
       pause = Comparators.min(longest, pause.multipliedBy(2).plus(timing.poll()));

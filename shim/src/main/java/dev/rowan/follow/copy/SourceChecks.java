@@ -163,7 +163,9 @@ public final class SourceChecks {
     }
     if (there.getAuthRevision() != here.getAuthRevision()) {
       throw new CommandException(
-          "the users or roles of " + member + " have changed since the copy. Make a new copy");
+          "the users or roles of "
+              + member
+              + " have changed since the copy, or authentication was on meanwhile. Point the clients at the source, delete Rowan's store, and follow again");
     }
   }
 }

@@ -22,7 +22,7 @@ public interface Upstream {
   /** The store has published a batch. On the sequencer's thread. */
   void published();
 
-  /** Whether the source answers, or isn't needed. */
+  /** Whether the source answers and its events can reach the store, or it isn't needed. */
   boolean hasLeader();
 
   /** The alarms of the source that affect this store's clients. */
