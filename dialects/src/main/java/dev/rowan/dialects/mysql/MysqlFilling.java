@@ -7,6 +7,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.server.ServerFilling;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 
 /** A filling in MySQL or MariaDB. */
@@ -21,6 +22,11 @@ final class MysqlFilling extends ServerFilling {
     MysqlPackets begin = packets();
     begin.add("START TRANSACTION");
     begin.send(connection);
+  }
+
+  @Override
+  protected void limitSilence(Duration time) throws SQLException {
+    MysqlDatabase.setSilenceMax(connection, time);
   }
 
   private MysqlPackets packets() {

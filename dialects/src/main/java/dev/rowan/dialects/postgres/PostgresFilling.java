@@ -48,6 +48,13 @@ final class PostgresFilling extends ServerFilling {
   }
 
   @Override
+  protected void limitSilence(Duration time) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("SET LOCAL idle_in_transaction_session_timeout = " + time.toMillis());
+    }
+  }
+
+  @Override
   public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
     try (PreparedStatement insertRows =
             connection.prepareStatement(database.schema().qualify(ROWS));

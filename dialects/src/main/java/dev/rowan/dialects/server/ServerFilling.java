@@ -6,6 +6,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.sql.Rendered;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,9 @@ public abstract class ServerFilling implements Filling {
     commit(head, prunedRevision);
     return head;
   }
+
+  /** Makes the server roll back if this process sends nothing for so long. */
+  protected abstract void limitSilence(Duration time) throws SQLException;
 
   /** Inserts the head and commits. */
   protected abstract void commit(Head head, long prunedRevision) throws LogException;

@@ -3,6 +3,7 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
@@ -18,8 +19,14 @@ import dev.rowan.it.Server;
 import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +70,49 @@ final class SourceChangesIT {
         assertThat(Scrape.of(rowan.port()).value("rowan_follow_source_changed")).isZero();
       }
     }
+  }
+
+  @Test
+  void leaseThatIsRenewedAtTheFormerSourceOutlastsItsRestart() {
+    try (Server etcd = etcd();
+        Server rowan = Rowan.overSqlite(TakeoverIT.follow(etcd));
+        Client client = rowan.client();
+        Client forgotten = etcd.client();
+        var renewer = Executors.newSingleThreadScheduledExecutor()) {
+      var grant = LeaseGrantRequest.newBuilder().setTTL(8);
+      long held = forgotten.lease().leaseGrant(grant.build()).getID();
+      var _ = renewer.scheduleWithFixedDelay(() -> renew(forgotten, held), 0, 1, TimeUnit.SECONDS);
+      Embedded.output("switch", "--observe=0s", "--endpoints=" + Members.url(rowan.port()));
+      etcd.process().kill();
+      awaitExpiry(client, 2);
+
+      etcd.process().startAgain();
+      awaitExpiry(client, 10);
+
+      assertThat(exists(client, held)).isTrue();
+    }
+  }
+
+  private static void renew(Client client, long lease) {
+    var stream =
+        LeaseGrpc.newStub(client.lease().getChannel()).leaseKeepAlive(Replies.of(_ -> {}, _ -> {}));
+    stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    stream.onCompleted();
+  }
+
+  /** Waits until a new lease without a holder has expired. */
+  private static void awaitExpiry(Client client, long seconds) {
+    long lease =
+        client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build()).getID();
+    await().until(() -> !exists(client, lease));
+  }
+
+  private static boolean exists(Client client, long lease) {
+    return client
+            .lease()
+            .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
+            .getGrantedTTL()
+        > 0;
   }
 
   @Test

@@ -174,7 +174,9 @@ public final class Recopy {
               .formatted(missed, status.getRaftIndex()));
     }
     long bytes = status.getDbSize();
-    TempFile.checkSpace(directory, bytes);
+    // SQLite holds the new rows twice for a moment: in its write-ahead log, and in the file.
+    long growth = Math.max(0, status.getDbSizeInUse() - copy.store.bytesInUse());
+    TempFile.checkSpace(directory, bytes + (copy.store.isShared() ? 0 : 2 * growth));
     long watchedAfter = member.revision();
     SourceWatch watch = SourceWatch.open(member, watchedAfter + 1, directory);
     SourceWatch kept = null;

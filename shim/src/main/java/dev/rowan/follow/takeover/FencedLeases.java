@@ -60,6 +60,14 @@ final class FencedLeases {
     leases = null;
   }
 
+  /** The source has stopped answering, and may have confirmed a renewal since the last look. */
+  void renewAndForget() throws InterruptedException {
+    if (leases != null) {
+      renew(List.copyOf(leases.keySet()));
+    }
+    forget();
+  }
+
   /** Looks at the leases that are due, and renews those that would end too early. Blocks. */
   void keep(Member member) throws InterruptedException {
     Map<Long, Lease> known = leases == null ? new HashMap<>() : leases;

@@ -34,12 +34,18 @@ public final class FormerSource {
   /** Stands in for the source's fingerprint once another cluster has taken its place. */
   private static final ByteString REPLACED = ByteString.copyFromUtf8("replaced");
 
+  /**
+   * A source that is silent for this many comparisons is no longer asked at each poll: ten minutes.
+   */
+  private static final int ABSENT_COMPARES = 60;
+
   private final LocalCopy copy;
   private final Source source;
   private final Timing timing;
   private final Throttle loggedChange;
   private final FencedLeases leases;
   private long takeovers;
+  private long answeredNanos;
   private volatile boolean changed;
 
   public FormerSource(LocalCopy copy, Source source, Timing timing) {
@@ -48,6 +54,7 @@ public final class FormerSource {
     this.timing = timing;
     loggedChange = new Throttle(timing.compare());
     leases = new FencedLeases(copy, timing);
+    answeredNanos = timing.clock().nanoTime();
   }
 
   /** Whether the source was writable, or had later writes, at the last look. Any thread. */
@@ -59,6 +66,7 @@ public final class FormerSource {
     Ownership ownership = copy.ownership();
     if (!FollowRows.owns(ownership) || takeovers != ownership.getTakeovers()) {
       takeovers = ownership.getTakeovers();
+      answeredNanos = timing.clock().nanoTime();
       leases.forget();
       changed = false;
     }
@@ -70,17 +78,20 @@ public final class FormerSource {
     try {
       member = source.candidate(ownership, timing.answerMax());
       guard(member, ownership);
+      answeredNanos = timing.clock().nanoTime();
       return timing.poll();
     } catch (StatusRuntimeException | SourceLost e) {
       // It is stopped, as it should be, or another instance reaches it.
       log.atDebug().setCause(e).log("the former source doesn't answer");
       changed = false;
-      leases.forget();
-      if (member == null) {
-        return timing.compare();
+      if (member != null) {
+        source.failed(member);
       }
-      source.failed(member);
-      return timing.poll();
+      leases.renewAndForget();
+      Duration absence = timing.compare().multipliedBy(ABSENT_COMPARES);
+      return timing.clock().since(answeredNanos).compareTo(absence) < 0
+          ? timing.poll()
+          : timing.compare();
     }
   }
 

@@ -1,0 +1,56 @@
+package dev.rowan.it.faults;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Server;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An instance that freezes in the transaction of a new copy doesn't block the others for long. */
+@Suite.Follow
+@Suite.Databases
+final class FrozenFillingIT {
+  private static final List<LogRow> ROWS =
+      List.of(
+          new LogRow(RowId.of(10, 0), ByteString.copyFromUtf8("a"), ByteString.EMPTY, 10, 1, 0));
+
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres", "mariadb"})
+  void serverRollsBackAFillingThatFallsSilent(String kind) throws Exception {
+    String url =
+        kind.equals("postgres")
+            ? PostgresServer.shared().newDatabase()
+            : MariaDbServer.shared().newDatabase();
+    Embedded.over(url).close();
+    Endpoint endpoint = Endpoint.parse(url, Server.newFolder("frozen"));
+    try (RevisionLog one = endpoint.open(true);
+        RevisionLog other = endpoint.open(true);
+        Filling frozen = one.fillAfter(one.head())) {
+      frozen.add(ROWS, List.of());
+
+      await()
+          .ignoreExceptionsInstanceOf(LogException.class)
+          .until(() -> {
+            try (Filling filling = other.fillAfter(other.head())) {
+              filling.add(ROWS, List.of());
+              return filling.finish(10, 10, 10).revision() == 10;
+            }
+          });
+
+      assertThatThrownBy(() -> frozen.finish(10, 10, 10)).isInstanceOf(LogException.class);
+    }
+  }
+}
