@@ -157,9 +157,9 @@ final class SourceChangesIT {
     }
   }
 
-  /** The proxy answers serializable reads from its cache. */
+  /** The proxy answers serializable reads from its cache, and merges watches. */
   @Test
-  void compactionsBehindTheProxyCostFewCalls() {
+  void behindTheProxyCompactionsCostFewCallsAndTheSwitchWorks() {
     int proxyPort = Ports.free();
     List<String> command =
         List.of(
@@ -186,6 +186,8 @@ final class SourceChangesIT {
 
         assertThat(ranges(etcd) - before).isLessThan(100);
       }
+      assertThat(Embedded.output("switch", "--observe=1s", "--endpoints=" + Members.url(rowan.port())))
+          .contains("Rowan owns the store");
     }
   }
 

@@ -277,7 +277,10 @@ public final class SourceWatch
   }
 
   private WatchResponse checked(WatchResponse response) {
-    member.checked(response.getHeader());
+    // etcd's gRPC proxy makes up a header without an ID when it merges two watches.
+    if (response.getHeader().getClusterId() != 0) {
+      member.checked(response.getHeader());
+    }
     if (response.getCompactRevision() > 0) {
       throw new Compacted(response.getCompactRevision());
     }
