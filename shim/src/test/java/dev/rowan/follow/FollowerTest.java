@@ -671,6 +671,7 @@ class FollowerTest {
     var stale = RangeRequest.newBuilder().setKey(Member.ALL).setSerializable(true).build();
     assertThatThrownBy(() -> again.kv().range(stale)).hasMessageContaining("user name is empty");
     assertThat(run(1, again, "--check")).contains("authentication on");
+    assertThat(run(1, again, "--force", "--assume-stopped")).contains("open its keys to everyone");
   }
 
   @Test

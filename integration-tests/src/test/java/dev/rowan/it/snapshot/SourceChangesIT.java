@@ -186,7 +186,8 @@ final class SourceChangesIT {
 
         assertThat(ranges(etcd) - before).isLessThan(100);
       }
-      assertThat(Embedded.output("switch", "--observe=1s", "--endpoints=" + Members.url(rowan.port())))
+      assertThat(
+              Embedded.output("switch", "--observe=1s", "--endpoints=" + Members.url(rowan.port())))
           .contains("Rowan owns the store");
     }
   }

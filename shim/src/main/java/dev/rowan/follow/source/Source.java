@@ -77,7 +77,7 @@ public final class Source implements AutoCloseable {
    * The member in use, or else a new connection to the first one that serves.
    *
    * @param atMost for the members' answers
-   * @throws SourceLost if none serves, and all configured URLs lead to another cluster
+   * @throws SourceLost if all URLs lead to another cluster
    */
   public Member candidate(Ownership ownership, Duration atMost) throws InterruptedException {
     SourceUrls urls = urls(ownership);
@@ -140,14 +140,17 @@ public final class Source implements AutoCloseable {
     return member;
   }
 
-  /** An advertised address may lead anywhere, so only the configured ones prove something. */
+  /**
+   * A member that doesn't answer may still be the source's. An advertised address may lead
+   * anywhere, so its demand for a login proves nothing.
+   */
   private static RuntimeException noneServes(List<Probed> failed, List<URI> configured) {
     List<Throwable> ofConfigured =
         failed.stream()
             .filter(probed -> configured.contains(probed.member.etcd.endpoint()))
             .map(probed -> Objects.requireNonNull(probed.failure))
             .toList();
-    if (ofConfigured.stream().allMatch(SourceLost.class::isInstance)) {
+    if (failed.stream().allMatch(probed -> probed.failure instanceof SourceLost)) {
       return (SourceLost) ofConfigured.getFirst();
     }
     if (ofConfigured.stream().anyMatch(Member::needsLogin)) {

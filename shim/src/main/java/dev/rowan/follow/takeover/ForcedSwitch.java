@@ -30,6 +30,11 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
       var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
       return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
     }
+    if (ownership.getSourceAuthenticates()) {
+      // The request needs no login, and the copy has secrets that did.
+      throw new CommandException(
+          "the source has authentication on, and a switch would open its keys to everyone. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
+    }
     StoppedSource.check(source, ownership, request.getAssumeStopped());
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
       throw new CommandException(
@@ -44,8 +49,7 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
     own.setTakeovers(ownership.getTakeovers() + 1)
         .clearFence()
         .clearOvertakenAt()
-        .clearIncomplete()
-        .clearSourceAuthenticates();
+        .clearIncomplete();
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
