@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 
 /** One client's renewals share their round trips, so a slow link doesn't limit their number. */
 @Suite.Databases
-@Suite.Quorum
 final class DistantRenewalsIT {
   private static final int LEASES = 500;
   private static final Duration ROUND_TRIP = Duration.ofMillis(40);

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An instance that freezes in the transaction of a new copy doesn't block the others for long. */
 @Suite.Follow
-@Suite.Databases
 final class FrozenFillingIT {
   private static final List<LogRow> ROWS =
       List.of(
