@@ -119,7 +119,7 @@ public final class Recopy {
           .log("copying the source again failed; it is retried");
       return null;
     } catch (SnapshotDelta.Diverged e) {
-      throw restored(ownership, e.getMessage());
+      throw restored(ownership, String.valueOf(e.getMessage()));
     } finally {
       member.closeWhenIdle();
     }
