@@ -90,6 +90,7 @@
     <it.limit>15m</it.limit>
     <!-- Integration tests that run at a time. -->
     <it.forks>3</it.forks>
+    <test.forks>3</test.forks>
     <!-- Seconds after which a module's tests end. JUnit can't limit constructors and static initialisers. -->
     <surefire.timeout>1200</surefire.timeout>
     <failsafe.timeout>2400</failsafe.timeout>
@@ -442,7 +443,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- Many tests wait for a timeout or a disk. -->
-            <forkCount>3</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <includes>
               <include>**/*Test</include>
             </includes>
