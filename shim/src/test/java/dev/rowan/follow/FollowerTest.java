@@ -613,6 +613,20 @@ class FollowerTest {
     assertThat(follower().failure.join()).hasMessageContaining("restored from a backup");
   }
 
+  @Test
+  void sourceThatWentBackwardsIsNotCopiedAfterACompactionHasHiddenThat() throws Exception {
+    loseAWriteAtTheSource(source());
+    Files.delete(folder.resolve("source/rowan.db-served"));
+    Running restored = source();
+    Running first = follower();
+    assertThat(first.failure.join()).hasMessageContaining("went backwards");
+    first.stop();
+    restored.put("b", "1");
+    compact(restored, restored.put("b", "2"));
+
+    assertThat(follower().failure.join()).hasMessageContaining("went backwards");
+  }
+
   /** Puts back the source's present file after the follower has acknowledged a write. */
   private void loseAWriteAtTheSource(Running present) throws Exception {
     present.stop();

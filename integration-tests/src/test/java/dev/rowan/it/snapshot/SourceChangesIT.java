@@ -12,10 +12,12 @@ import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
+import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
+import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -91,6 +93,36 @@ final class SourceChangesIT {
 
       assertThat(exists(client, held)).isTrue();
     }
+  }
+
+  @Test
+  void renewalsOfOneClientShareAFewStreams() {
+    try (Server etcd = etcd();
+        Server rowan = Embedded.overSqlite(TakeoverIT.follow(etcd));
+        Client client = rowan.client();
+        LeaseSession renewals = client.keepAlive()) {
+      long lease =
+          client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+
+      // Until Rowan has seen that the member is no proxy, each renewal has its own stream.
+      await()
+          .until(() -> {
+            double before = streams(etcd);
+            for (int i = 0; i < 20; i++) {
+              renewals.renew(lease);
+              assertThat(renewals.next()).isInstanceOf(Received.Response.class);
+            }
+            return streams(etcd) == before;
+          });
+    }
+  }
+
+  private static double streams(Server etcd) {
+    return Scrape.of(etcd.port()).series().entrySet().stream()
+        .filter(each -> each.getKey().matches("grpc_server_started_total.*LeaseKeepAlive.*"))
+        .findAny()
+        .orElseThrow()
+        .getValue();
   }
 
   private static void renew(Client client, long lease) {

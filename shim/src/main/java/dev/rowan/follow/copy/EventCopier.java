@@ -123,6 +123,9 @@ public final class EventCopier implements AutoCloseable {
       busy = false;
       return timing.retry();
     }
+    if (busy) {
+      new Divergence(copy).clear();
+    }
     unstored = List.of();
     return Duration.ZERO;
   }
@@ -229,7 +232,8 @@ public final class EventCopier implements AutoCloseable {
       return switch (e.error()) {
         case OWNER_CHANGED -> Set.of();
         case CORRUPT ->
-            throw new SourceLost("the source's events don't continue the copy; see the line above");
+            throw SourceLost.diverged(
+                "the source's events don't continue the copy; see the line above");
         case REFUSED, INTERNAL ->
             throw new SourceLost("the store cannot hold the source's next revision");
         default -> throw e;

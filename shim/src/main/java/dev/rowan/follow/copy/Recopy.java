@@ -101,9 +101,10 @@ public final class Recopy {
     if (!isDue(ownership) || inUse == null) {
       return null;
     }
+    new Divergence(copy).check(ownership.getOvertakenAt());
     Member member = source.connectAgain(inUse, ownership);
     try {
-      SourceWatch watch = copyFrom(member, ownership);
+      SourceWatch watch = copyFrom(member);
       pause = Duration.ZERO;
       return watch;
     } catch (IOException | CommandException | LogException e) {
@@ -119,29 +120,14 @@ public final class Recopy {
           .log("copying the source again failed; it is retried");
       return null;
     } catch (SnapshotDelta.Diverged e) {
-      throw restored(ownership, String.valueOf(e.getMessage()));
+      throw restored(String.valueOf(e.getMessage()));
     } finally {
       member.closeWhenIdle();
     }
   }
 
-  /** Stores the verdict, so that a restart doesn't serve clients until it has found it again. */
-  private SourceLost restored(Ownership ownership, String evidence) throws InterruptedException {
-    String reason = evidence + ", so it was probably restored from a backup";
-    copy.note(restoredId(ownership), ByteString.copyFromUtf8(reason));
-    return new SourceLost(reason);
-  }
-
-  /** Throws {@link SourceLost} if a new copy has found that the source was restored. */
-  static void checkNotRestored(LocalCopy copy, Ownership ownership) {
-    ByteString reason = copy.store.replica().rows().get(restoredId(ownership));
-    if (reason != null) {
-      throw new SourceLost(reason.toStringUtf8());
-    }
-  }
-
-  private static ByteString restoredId(Ownership ownership) {
-    return ByteString.copyFromUtf8("restored/" + ownership.getTakeovers());
+  private static SourceLost restored(String evidence) {
+    return SourceLost.diverged(evidence + ", so it was probably restored from a backup");
   }
 
   private boolean isDue(Ownership ownership) {
@@ -158,7 +144,7 @@ public final class Recopy {
   }
 
   /** The watch begins before the snapshot, because another compaction could overtake the import. */
-  private @Nullable SourceWatch copyFrom(Member member, Ownership ownership)
+  private @Nullable SourceWatch copyFrom(Member member)
       throws IOException,
           CommandException,
           LogException,
@@ -169,7 +155,6 @@ public final class Recopy {
     // Each revision of etcd takes an entry of its log, except those that a restore skips.
     if (missed > status.getRaftIndex() && !member.isRowan()) {
       throw restored(
-          ownership,
           "the source is %d revisions ahead of the copy, and its log has had only %d entries"
               .formatted(missed, status.getRaftIndex()));
     }

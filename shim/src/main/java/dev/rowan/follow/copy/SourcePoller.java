@@ -198,7 +198,7 @@ public final class SourcePoller {
     if (position.revision() < known) {
       throw member.wentBackwards(position.revision(), known);
     }
-    Recopy.checkNotRestored(copy, ownership);
+    new Divergence(copy).check(position.compactRevision());
     compactRevision = position.compactRevision();
     lag.answered(position.revision());
     source.verified(member, ownership);

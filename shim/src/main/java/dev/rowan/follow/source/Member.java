@@ -100,11 +100,12 @@ public final class Member implements AutoCloseable {
   /** The source's revisions at one moment. */
   public record Position(long revision, long compactRevision) {}
 
+  /** A member that relays no renewals, or sends them on its only connection. */
   public Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
-    this(etcd, clusterId, answerMax, new Renewals(etcd.channel()));
+    this(etcd, clusterId, answerMax, new Renewals(() -> etcd));
   }
 
-  private Member(LiveEtcd etcd, long clusterId, Duration answerMax, Renewals renewals) {
+  Member(LiveEtcd etcd, long clusterId, Duration answerMax, Renewals renewals) {
     this.renewals = renewals;
     this.etcd = etcd;
     this.clusterId = clusterId;
@@ -197,7 +198,7 @@ public final class Member implements AutoCloseable {
   }
 
   public SourceLost wentBackwards(long revision, long known) {
-    return new SourceLost(
+    return SourceLost.diverged(
         "the source went backwards: %s is at revision %d, and the copy has revision %d"
             .formatted(this, revision, known));
   }
@@ -466,6 +467,7 @@ public final class Member implements AutoCloseable {
 
   @Override
   public void close() {
+    renewals.close();
     etcd.close();
   }
 }

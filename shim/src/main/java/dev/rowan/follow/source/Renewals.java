@@ -1,13 +1,15 @@
 package dev.rowan.follow.source;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
-import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +42,7 @@ final class Renewals {
    */
   private static final int STREAMS = 8;
 
-  private final Channel channel;
+  private final RenewalConnections connections;
 
   /** Guarded by this. */
   private final Map<Context, Map<Integer, RenewalStream>> lasting = new HashMap<>();
@@ -47,8 +50,8 @@ final class Renewals {
   private volatile boolean keepsOpen;
   private volatile boolean closed;
 
-  Renewals(Channel channel) {
-    this.channel = channel;
+  Renewals(Supplier<LiveEtcd> connect) {
+    connections = new RenewalConnections(connect);
   }
 
   /** Notes that the member is no proxy. */
@@ -68,15 +71,20 @@ final class Renewals {
       Context client,
       Duration atMost,
       StreamObserver<LeaseKeepAliveResponse> reply) {
-    if (!keepsOpen
-        || !(client instanceof Context.CancellableContext)
-        || !sendOnLasting(request, client, reply)) {
-      var own = new RenewalStream(stub().withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS));
-      if (!own.send(request, reply)) {
-        reply.onError(own.failure());
+    RenewalStream own;
+    try {
+      if (keepsOpen && sendOnLasting(request, client, reply)) {
+        return;
       }
-      own.retire();
+      own = new RenewalStream(connections, Deadline.after(atMost.toNanos(), TimeUnit.NANOSECONDS));
+    } catch (StatusRuntimeException e) {
+      reply.onError(e);
+      return;
     }
+    if (!own.send(request, reply)) {
+      reply.onError(own.failure());
+    }
+    own.retire();
   }
 
   private boolean sendOnLasting(
@@ -94,7 +102,10 @@ final class Renewals {
               .computeIfAbsent(client, _ -> new HashMap<>())
               .compute(
                   slot,
-                  (_, open) -> open == null || open.hasEnded() ? new RenewalStream(stub()) : open);
+                  (_, open) ->
+                      open == null || open.hasEnded()
+                          ? new RenewalStream(connections, null)
+                          : open);
     }
     boolean sent = stream.send(request, reply);
     if (first) {
@@ -111,11 +122,7 @@ final class Renewals {
     streams.values().forEach(RenewalStream::retire);
   }
 
-  private LeaseGrpc.LeaseStub stub() {
-    return LeaseGrpc.newStub(channel);
-  }
-
-  /** Ends the long-lived streams. Their waiting renewals fail, and can be sent elsewhere. */
+  /** Ends all streams. Their waiting renewals fail, and can be sent elsewhere. */
   void close() {
     List<RenewalStream> open;
     synchronized (this) {
@@ -124,9 +131,11 @@ final class Renewals {
       lasting.clear();
     }
     open.forEach(RenewalStream::abort);
+    connections.close();
   }
 
   private static final class RenewalStream implements StreamObserver<LeaseKeepAliveResponse> {
+    private final Runnable release;
     private final StreamObserver<LeaseKeepAliveRequest> requests;
 
     // Guarded by this.
@@ -136,11 +145,14 @@ final class Renewals {
 
     private volatile @Nullable Throwable failure;
 
-    RenewalStream(LeaseGrpc.LeaseStub stub) {
+    RenewalStream(RenewalConnections connections, @Nullable Deadline deadline) {
+      LiveEtcd connection = connections.reserve();
+      release = () -> connections.release(connection);
       // The stream outlives the call of the client that opens it.
       Context before = Context.ROOT.attach();
       try {
-        requests = stub.leaseKeepAlive(this);
+        requests =
+            LeaseGrpc.newStub(connection.channel()).withDeadline(deadline).leaseKeepAlive(this);
       } finally {
         Context.ROOT.detach(before);
       }
@@ -202,10 +214,15 @@ final class Renewals {
     @Override
     public void onError(Throwable error) {
       List<StreamObserver<LeaseKeepAliveResponse>> unanswered;
+      boolean first;
       synchronized (this) {
+        first = failure == null;
         failure = error;
         unanswered = List.copyOf(waiting);
         waiting.clear();
+      }
+      if (first) {
+        release.run();
       }
       unanswered.forEach(reply -> reply.onError(error));
     }

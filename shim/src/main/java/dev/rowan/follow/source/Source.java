@@ -66,8 +66,12 @@ public final class Source implements AutoCloseable {
 
   /** Prepares a connection that belongs to the caller. */
   public Member connect(URI url, long clusterId) {
+    return new Member(open(url), clusterId, answerMax, new Renewals(() -> open(url)));
+  }
+
+  private LiveEtcd open(URI url) {
     try {
-      return new Member(connector.connect(url), clusterId, answerMax);
+      return connector.connect(url);
     } catch (CommandException e) {
       throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();
     }

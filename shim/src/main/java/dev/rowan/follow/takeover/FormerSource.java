@@ -46,6 +46,10 @@ public final class FormerSource {
   private final FencedLeases leases;
   private long takeovers;
   private long answeredNanos;
+
+  /** Whether the last look has found the source, with its fence. */
+  private boolean wasFenced;
+
   private volatile boolean changed;
 
   public FormerSource(LocalCopy copy, Source source, Timing timing) {
@@ -87,6 +91,7 @@ public final class FormerSource {
       if (member != null) {
         source.failed(member);
       }
+      wasFenced = false;
       leases.renewAndForget();
       Duration absence = timing.compare().multipliedBy(ABSENT_COMPARES);
       return timing.clock().since(answeredNanos).compareTo(absence) < 0
@@ -99,7 +104,10 @@ public final class FormerSource {
   private void guard(Member member, Ownership ownership) throws InterruptedException {
     boolean fences = ownership.getFence() != 0;
     boolean writable = !member.isFenced();
-    if (fences && (writable || fingerprint(ownership) == null) && !isSource(member, ownership)) {
+    if (fences && (writable || fingerprint(ownership) == null)) {
+      fences = isSource(member, ownership);
+    }
+    if (REPLACED.equals(fingerprint(ownership))) {
       return;
     }
     if (writable && fences && Calls.await(copy.confirmed()).equals(ownership)) {
@@ -112,6 +120,7 @@ public final class FormerSource {
       log.atWarn().addKeyValue("url", member).log("the source's fence was lifted; raised it again");
       writable = !member.isFenced();
     }
+    wasFenced = !writable;
     long revision = member.revision();
     changed = writable || revision > ownership.getTakenRevision();
     if (changed && loggedChange.passes()) {
@@ -121,7 +130,7 @@ public final class FormerSource {
           .addKeyValue("takenRevision", ownership.getTakenRevision())
           .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
     }
-    if (fences) {
+    if (fences || wasFenced) {
       leases.keep(member);
     }
   }
@@ -142,7 +151,8 @@ public final class FormerSource {
       seen = member.fingerprint(ownership.getTakenRevision());
     } catch (StatusRuntimeException e) {
       if (Member.is(e, EtcdError.COMPACTED)) {
-        return true;
+        // Nothing is left to compare. In doubt, a fence could stop another application's cluster.
+        return wasFenced;
       }
       if (!Member.is(e, EtcdError.FUTURE_REVISION)) {
         throw e;

@@ -3,17 +3,20 @@ package dev.rowan.follow.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Context;
-import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,7 +30,7 @@ class RenewalsTest {
 
   private final AtomicInteger openStreams = new AtomicInteger();
   private Server server;
-  private ManagedChannel channel;
+  private final AtomicInteger connections = new AtomicInteger();
   private Renewals renewals;
 
   private final class Leases extends LeaseGrpc.LeaseImplBase {
@@ -69,14 +72,19 @@ class RenewalsTest {
             .addService(new Leases())
             .build()
             .start();
-    channel = InProcessChannelBuilder.forName(name).build();
-    renewals = new Renewals(channel);
+    var source =
+        new LiveSource(URI.create("http://member:1"), null, null, null, null, ByteString.EMPTY);
+    renewals =
+        new Renewals(() -> {
+          connections.incrementAndGet();
+          return LiveEtcd.over(source, InProcessChannelBuilder.forName(name).build());
+        });
     renewals.keepStreamsOpen();
   }
 
   @AfterEach
   void disconnect() {
-    channel.shutdownNow();
+    renewals.close();
     server.shutdownNow();
   }
 
@@ -112,5 +120,16 @@ class RenewalsTest {
       assertThat(openStreams).hasValue(1);
     }
     await().until(() -> openStreams.get() == 0);
+  }
+
+  @Test
+  void anotherConnectionOpensWhenOneIsFull() {
+    try (var all = Context.ROOT.withCancellation()) {
+      for (int i = 0; i <= RenewalConnections.STREAMS_MAX; i++) {
+        var _ = renew(all.withCancellation(), 1).join();
+      }
+
+      assertThat(connections).hasValue(2);
+    }
   }
 }
