@@ -627,6 +627,17 @@ class FollowerTest {
     assertThat(follower().failure.join()).hasMessageContaining("went backwards");
   }
 
+  @Test
+  void formerSourceThatRequiresALoginIsReported() throws Exception {
+    Running source = source();
+    Running follower = follower();
+    run(0, follower, "--observe=0s");
+
+    enableAuthentication(source);
+
+    await().until(() -> follower.state().getSourceChanged());
+  }
+
   /** Puts back the source's present file after the follower has acknowledged a write. */
   private void loseAWriteAtTheSource(Running present) throws Exception {
     present.stop();

@@ -43,6 +43,7 @@ final class MysqlFilling extends ServerFilling {
       packets.add(row, position);
     }
     try {
+      beforeRows();
       packets.send(connection);
     } catch (SQLException e) {
       throw isDuplicate(e) ? overtaken() : database.errors().translate(e, doing);

@@ -60,6 +60,7 @@ final class PostgresFilling extends ServerFilling {
             connection.prepareStatement(database.schema().qualify(ROWS));
         PreparedStatement insertMeta =
             connection.prepareStatement(database.schema().qualify(META))) {
+      beforeRows();
       if (!rows.isEmpty()) {
         new PostgresParameters().rows(rows).bind(insertRows);
         insertRows.executeUpdate();

@@ -15,12 +15,19 @@ import org.jspecify.annotations.Nullable;
  * it appends first, and the primary key of the heads rejects the whole filling.
  */
 public abstract class ServerFilling implements Filling {
+  /**
+   * Rows that continue a store block other instances' fillings, also if this process is frozen. The
+   * limit begins with the first row, because finding that in a large snapshot takes long.
+   */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
+
   protected final Connection connection;
 
   /** The position that the filling gives to the head. */
   protected final long position;
 
   private final long clusterId;
+  private boolean needsLimit;
   private Runnable release = () -> {};
 
   /** Null unless the filling continues a history. */
@@ -32,6 +39,7 @@ public abstract class ServerFilling implements Filling {
     this.connection = connection;
     this.position = base.position() + 1;
     this.clusterId = base.clusterId();
+    this.needsLimit = !base.isFresh();
   }
 
   @Override
@@ -49,6 +57,14 @@ public abstract class ServerFilling implements Filling {
     }
     commit(head, prunedRevision);
     return head;
+  }
+
+  /** Called before each insert. */
+  protected final void beforeRows() throws SQLException {
+    if (needsLimit) {
+      limitSilence(SILENCE_MAX);
+      needsLimit = false;
+    }
   }
 
   /** Makes the server roll back if this process sends nothing for so long. */

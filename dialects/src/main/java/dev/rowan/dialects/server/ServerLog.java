@@ -47,8 +47,6 @@ import org.slf4j.LoggerFactory;
  * lets only one instance through.
  */
 public abstract class ServerLog implements FailoverLog {
-  /** The rows of a filling block other instances' fillings, also if its process is frozen. */
-  private static final Duration FILLING_SILENCE_MAX = Duration.ofSeconds(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
 
@@ -255,9 +253,6 @@ public abstract class ServerLog implements FailoverLog {
     try {
       reads.head(connection).head().checkAt(base);
       ServerFilling filling = fill(connection, base);
-      if (!base.isFresh()) {
-        filling.limitSilence(FILLING_SILENCE_MAX);
-      }
       if (hasHistory() && !base.isFresh()) {
         filling.continueHistory(database, base.revision() + 1);
       }

@@ -1,7 +1,6 @@
 package dev.rowan.follow.takeover;
 
 import com.google.common.collect.Lists;
-import com.google.common.collect.Maps;
 import dev.rowan.follow.copy.LocalCopy;
 import dev.rowan.follow.copy.Timing;
 import dev.rowan.follow.source.Calls;
@@ -14,7 +13,6 @@ import dev.rowan.store.request.Command;
 import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,12 +34,20 @@ final class FencedLeases {
   /** etcd rounds the remaining time down to seconds. */
   private static final Duration ROUNDING = Duration.ofSeconds(1);
 
+  /** Leases in one pass, so that many long ones don't delay the look at a short one. */
+  private static final int PASS_MAX = 1_000;
+
   private final LocalCopy copy;
   private final Clock clock;
   private final Throttle loggedRenewal;
 
-  /** The leases that are alive at the source; null until they are listed. */
-  private @Nullable Map<Long, Lease> leases;
+  /**
+   * The granted times of the leases that may be alive at the source; null until they are listed.
+   */
+  private @Nullable Map<Long, Long> listed;
+
+  /** Those of them that have had a look. */
+  private final Map<Long, Lease> known = new HashMap<>();
 
   /**
    * @param firstEnd the latest time at which the source ends it without another renewal
@@ -57,24 +63,36 @@ final class FencedLeases {
 
   /** Lists the leases again at the next look. */
   void forget() {
-    leases = null;
+    listed = null;
+    known.clear();
   }
 
   /** The source has stopped answering, and may have confirmed a renewal since the last look. */
   void renewAndForget() throws InterruptedException {
-    if (leases != null) {
-      renew(List.copyOf(leases.keySet()));
-    }
+    renew(List.copyOf(known.keySet()));
     forget();
   }
 
-  /** Looks at the leases that are due, and renews those that would end too early. Blocks. */
-  void keep(Member member) throws InterruptedException {
-    Map<Long, Lease> known = leases == null ? new HashMap<>() : leases;
-    Collection<Long> due =
-        leases == null
-            ? member.leaseIds()
-            : List.copyOf(Maps.filterValues(known, lease -> lease.nextLook.hasPassed()).keySet());
+  /**
+   * Looks at the leases that are due, the shortest first, and renews those that would end too
+   * early. Blocks.
+   *
+   * @return whether more may be due
+   */
+  boolean keep(Member member) throws InterruptedException {
+    Map<Long, Long> granted =
+        listed == null ? new HashMap<>(copy.run(new Command.ListLeases())) : listed;
+    if (listed == null) {
+      granted.keySet().retainAll(member.leaseIds());
+      listed = granted;
+    }
+    List<Long> due =
+        granted.entrySet().stream()
+            .filter(each -> isDue(known.get(each.getKey())))
+            .sorted(Map.Entry.comparingByValue())
+            .limit(PASS_MAX)
+            .map(Map.Entry::getKey)
+            .toList();
     List<Long> renewed = new ArrayList<>();
     member
         .timesToLive(due)
@@ -86,17 +104,23 @@ final class FencedLeases {
             if (before == null || !now.endHere.equals(before.endHere)) {
               renewed.add(id);
             }
+          } else {
+            granted.remove(id);
           }
         });
-    leases = known;
     renew(renewed);
+    return due.size() == PASS_MAX;
+  }
+
+  private static boolean isDue(@Nullable Lease lease) {
+    return lease == null || lease.nextLook.hasPassed();
   }
 
   private Lease look(LeaseTimeToLiveResponse there, @Nullable Lease before) {
     Duration left = Duration.ofSeconds(there.getTTL());
     Duration leftAtMost = left.plus(ROUNDING);
     Deadline afterRenewal = clock.after(Duration.ofSeconds(there.getGrantedTTL()));
-    Deadline nextLook = clock.after(left.dividedBy(2));
+    Deadline nextLook = clock.after(leftAtMost.dividedBy(2));
     if (before == null) {
       return new Lease(clock.after(leftAtMost), afterRenewal, nextLook);
     }

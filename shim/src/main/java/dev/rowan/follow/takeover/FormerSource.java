@@ -82,12 +82,17 @@ public final class FormerSource {
     try {
       member = source.candidate(ownership, timing.answerMax());
       guard(member, ownership);
+      boolean more = wasFenced && ownership.getFence() != 0 && leases.keep(member);
       answeredNanos = timing.clock().nanoTime();
-      return timing.poll();
+      return more ? Duration.ZERO : timing.poll();
     } catch (StatusRuntimeException | SourceLost e) {
       // It is stopped, as it should be, or another instance reaches it.
       log.atDebug().setCause(e).log("the former source doesn't answer");
-      changed = false;
+      changed = Member.needsLogin(e);
+      if (changed && loggedChange.passes()) {
+        log.error(
+            "the former source runs with authentication on, so its fence cannot be checked. Stop it");
+      }
       if (member != null) {
         source.failed(member);
       }
@@ -129,9 +134,6 @@ public final class FormerSource {
           .addKeyValue("revision", revision)
           .addKeyValue("takenRevision", ownership.getTakenRevision())
           .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
-    }
-    if (fences || wasFenced) {
-      leases.keep(member);
     }
   }
 
