@@ -811,7 +811,7 @@ class FollowerTest {
 
     assertThat(format()).isEqualTo(101);
     assertThat(follower.get("a")).containsExactly("after the switch");
-    assertThat(run(1, follower, "--follow=" + source.url())).contains("has the alarm CORRUPT");
+    assertThat(run(1, follower, "--follow=" + source.url())).contains("is the former source");
     assertThat(run(1, follower, "--follow=" + other.url())).contains("different keys");
     assertThat(run(1, follower, "--follow=" + follower.url())).contains("doesn't own its store");
     assertThat(waiting).isNotDone();

@@ -87,7 +87,7 @@ final class SimulatedTakeover implements AutoCloseable {
   private static final int ROUND_MILLIS_MAX = 500;
 
   /** More steps than a switch with a few leases has. */
-  private static final int STEPS_MAX = 22;
+  private static final int STEPS_MAX = 23;
 
   final TakeoverPromises promises = new TakeoverPromises();
   final SimulatedClock clock = new SimulatedClock();

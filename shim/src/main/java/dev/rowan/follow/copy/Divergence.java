@@ -32,9 +32,13 @@ public record Divergence(LocalCopy copy) {
     }
   }
 
+  boolean isNoted() {
+    return reason() != null;
+  }
+
   /** Blocks if there is a note. */
   void clear() throws InterruptedException {
-    if (reason() != null) {
+    if (isNoted()) {
       copy.note(id(), null);
     }
   }

@@ -152,8 +152,9 @@ public final class Recopy {
           InterruptedException {
     StatusResponse status = member.status();
     long missed = status.getHeader().getRevision() - copy.revision();
-    // Each revision of etcd takes an entry of its log, except those that a restore skips.
-    if (missed > status.getRaftIndex() && !member.isRowan()) {
+    // Each revision of etcd takes an entry of its log, except those that a restore skips. A proxy,
+    // which lists no members, may hide a Rowan.
+    if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
           "the source is %d revisions ahead of the copy, and its log has had only %d entries"
               .formatted(missed, status.getRaftIndex()));

@@ -135,6 +135,11 @@ public final class SourceChecks {
   /** Refuses any alarm, except the fences that belong to an ownership. */
   public static void checkAlarms(Member member, Ownership own) throws CommandException {
     for (AlarmMember alarm : member.alarms()) {
+      if (own.getPhase() == Ownership.Phase.FROZEN && alarm.getMemberID() == own.getFence()) {
+        throw new CommandException(
+            member
+                + " is the former source, with this store's fence. Restore Rowan's snapshot into a new etcd, and name that");
+      }
       boolean ownFence =
           own.getPhase() == Ownership.Phase.SWITCHING && alarm.getMemberID() == own.getFence();
       if (!ownFence && !FollowRows.isAbandoned(alarm, own)) {

@@ -98,8 +98,14 @@ public final class SourcePoller {
       return timing.compare();
     }
     try {
-      runAfter(copy.reach(ownership, ask(ownership)), reads);
+      Member.Position position = ask(ownership);
       leaderless = false;
+      if (new Divergence(copy).isNoted()) {
+        // An equal revision proves nothing until the source's events have been compared.
+        waiting.addAll(reads);
+        return timing.retry();
+      }
+      runAfter(copy.reach(ownership, position), reads);
       return timing.poll();
     } catch (StatusRuntimeException e) {
       waiting.addAll(reads);

@@ -137,6 +137,12 @@ public final class FormerSource {
     }
   }
 
+  /** Stores the source's fingerprint before a switch ends. Blocks. */
+  static void noteFingerprint(LocalCopy copy, Member member, Ownership own)
+      throws InterruptedException {
+    copy.note(fingerprintId(own), member.fingerprint(own.getTakenRevision()));
+  }
+
   private static ByteString fingerprintId(Ownership ownership) {
     return ByteString.copyFromUtf8("former/" + ownership.getFence());
   }
@@ -145,9 +151,15 @@ public final class FormerSource {
     return copy.store.replica().rows().get(fingerprintId(ownership));
   }
 
-  /** Compares a member with the fingerprint that the first look after the switch has stored. */
+  /** Compares a member with the fingerprint that the switch has stored. */
   private boolean isSource(Member member, Ownership ownership) throws InterruptedException {
     ByteString known = fingerprint(ownership);
+    if (known == null
+        && member.alarms().stream()
+            .noneMatch(alarm -> alarm.getMemberID() == ownership.getFence())) {
+      // An earlier version has switched, and only the fence could show that this is the source.
+      return false;
+    }
     ByteString seen;
     try {
       seen = member.fingerprint(ownership.getTakenRevision());

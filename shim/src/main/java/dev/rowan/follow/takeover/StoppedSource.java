@@ -34,7 +34,7 @@ final class StoppedSource {
     List<String> doubts = new ArrayList<>();
     for (URI url : urls.all()) {
       try (Member member = source.connect(url, ownership.getSourceClusterId())) {
-        probe(member, doubts);
+        probe(member, urls.configured().contains(url), doubts);
       }
     }
     if (urls.members().isEmpty()) {
@@ -52,7 +52,8 @@ final class StoppedSource {
   }
 
   /** Any answer shows that a member runs, also an error or a failed TLS handshake. */
-  private static void probe(Member member, List<String> doubts) throws CommandException {
+  private static void probe(Member member, boolean configured, List<String> doubts)
+      throws CommandException {
     String answer = "";
     try {
       long _ = member.revision();
@@ -69,7 +70,12 @@ final class StoppedSource {
       }
       answer = " (" + Member.describe(e) + ")";
     } catch (SourceLost e) {
-      return; // another cluster has the address
+      // Another cluster has the address. At a configured one, it may be the source's restored
+      // backup.
+      if (configured) {
+        doubts.add(e.reason);
+      }
+      return;
     }
     throw new CommandException(
         "%s still answers%s, and could take writes. Switch without --force, or stop the source"
