@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -88,6 +89,9 @@ public interface RaftMember extends AutoCloseable {
 
   /** The progress of the other members; empty on a member that doesn't lead. */
   List<PeerProgress> progress();
+
+  /** Makes this member give up its leadership while it can't propose what its clients send. */
+  void stepDownWhile(BooleanSupplier stalled);
 
   /** This member's counters and timings. */
   RaftMeasures measures();

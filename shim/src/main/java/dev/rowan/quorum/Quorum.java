@@ -261,6 +261,7 @@ public final class Quorum {
 
   /** Starts to forward commands to the leader, and to accept them from other members. */
   void serve(CommandQueue sequencer, Identity identity, Duration requestTimeout) {
+    log.member().stepDownWhile(sequencer::isStalled);
     relay.serve(sequencer, identity, carrier(PeerExchange.Kind.COMMANDS), requestTimeout);
   }
 

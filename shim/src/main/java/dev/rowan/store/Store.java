@@ -48,6 +48,7 @@ import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Readers;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.model.Expiries;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.model.PruningHold;
@@ -381,7 +382,7 @@ public final class Store implements AutoCloseable {
   /** As {@link #whenLinearizable}, for health checks. They also fail while nothing commits. */
   public void whenHealthy(LinearizableRead read) {
     Upstream upstream = parts.upstream;
-    if (parts.cluster.isStalled()) {
+    if (parts.cluster.isStalled() || parts.sequencer.isStalled()) {
       read.reject(EtcdError.TIMED_OUT.exception());
     } else if (upstream != null && !upstream.hasLeader()) {
       read.reject(EtcdError.NO_LEADER.exception());
@@ -407,6 +408,11 @@ public final class Store implements AutoCloseable {
   /** The store as a copy of another one. */
   public Replica replica() {
     return new Replica(parts);
+  }
+
+  /** The newest revisions that no client has caused. */
+  public Expiries expiries() {
+    return parts.sequencer.expiries();
   }
 
   /** M-1. */

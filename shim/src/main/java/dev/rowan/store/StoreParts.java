@@ -206,6 +206,7 @@ final class StoreParts {
     hub.start();
     resources.start(threads);
     threads.deadlines.add(sequencer::rejectLate);
+    sequencer.watchProgress(threads);
 
     threads.repeat(Deadlines.PRECISION, () -> threads.deadlines.check(host.clock().nanoTime()));
     startExpiry();

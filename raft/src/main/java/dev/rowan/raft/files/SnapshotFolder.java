@@ -2,6 +2,8 @@ package dev.rowan.raft.files;
 
 import dev.rowan.raft.transport.PeerError;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -9,9 +11,10 @@ import java.nio.file.Path;
  * The folder for snapshots in transit between members. It is on the same disk as the log, and a
  * member that can't write its log ends.
  *
+ * @param memberId names this member in errors, which another member may log
  * @param logBytes free space that snapshots leave for the log
  */
-public record SnapshotFolder(Path path, long logBytes) {
+public record SnapshotFolder(long memberId, Path path, long logBytes) {
   /** Free space that is needed to retain old entries, in multiples of {@code logBytes}: 1 GiB. */
   private static final int KEPT_FACTOR = 16;
 
@@ -50,8 +53,16 @@ public record SnapshotFolder(Path path, long logBytes) {
     if (free < needed) {
       throw new PeerError(
           PeerError.Code.REFUSED,
-          "no room for a copy of the store: %s has %d bytes free and needs %d. Free some space there"
-              .formatted(path, free, needed));
+          "no room for a copy of the store: %s on %s (member %x) has %d bytes free and needs %d. Free some space there"
+              .formatted(path, machine(), memberId, free, needed));
+    }
+  }
+
+  private static String machine() {
+    try {
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException e) {
+      return "a machine without a resolvable name";
     }
   }
 }

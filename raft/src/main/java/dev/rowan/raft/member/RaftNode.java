@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,7 +117,8 @@ final class RaftNode implements RaftMember, Ratis.Events {
     RaftFolder folder = new RaftFolder(config);
     FoundLog found = folder.prepare(machine);
     SnapshotFolder copies =
-        new SnapshotFolder(folder.snapshots(), config.limits().waitingBytesMax());
+        new SnapshotFolder(
+            config.memberId(), folder.snapshots(), config.limits().waitingBytesMax());
     snapshots = parts.add(new SnapshotFiles(machine, copies, links, threads, measures));
     var around = new Ratis.Surroundings(config, folder, threads, links, snapshots, measures, this);
     leadership = new Leadership(config.memberId());
@@ -272,6 +274,11 @@ final class RaftNode implements RaftMember, Ratis.Events {
   @Override
   public CompletableFuture<RaftStop> stopped() {
     return stopped;
+  }
+
+  @Override
+  public void stepDownWhile(BooleanSupplier stalled) {
+    ratis.stepDownWhile(stalled);
   }
 
   @Override

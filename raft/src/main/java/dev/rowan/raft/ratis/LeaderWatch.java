@@ -4,6 +4,7 @@ import dev.rowan.raft.PeerProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,10 @@ final class LeaderWatch {
   private long progressNanos = System.nanoTime();
 
   private volatile boolean diskStalls;
+  private volatile BooleanSupplier proposerStalls = () -> false;
+
+  /** The last time at which this member was no leader whose proposer alone stalls. */
+  private long proposingNanos = System.nanoTime();
 
   LeaderWatch(Leadership leadership, Duration election) {
     this.leadership = leadership;
@@ -38,11 +43,16 @@ final class LeaderWatch {
     return diskStalls;
   }
 
+  void setProposerStalls(BooleanSupplier stalled) {
+    proposerStalls = stalled;
+  }
+
   /** Returns whether this member leads and should step down. Called once a heartbeat. */
   boolean shouldStepDown(List<PeerProgress> others) {
     checkDisk();
     // A new leader's appenders start a moment after it.
     if (!leadership.leads() || others.isEmpty()) {
+      proposingNanos = System.nanoTime();
       return false;
     }
     Map<Long, Long> answering =
@@ -54,8 +64,26 @@ final class LeaderWatch {
       LOG.warn("this leader's disk doesn't answer, so another member should lead");
       return true;
     }
+    if (isProposerStuck(members, answering)) {
+      LOG.warn("this leader commits nothing while requests wait, so another member should lead");
+      return true;
+    }
     return answering.size() < others.size()
         && !members.majority(id -> id == leadership.memberId() || answering.containsKey(id));
+  }
+
+  /**
+   * The others must be able to elect a leader, and must not be the cause. A proposer that has
+   * waited for a leader gets some time to notice that it has one.
+   */
+  private boolean isProposerStuck(Members members, Map<Long, Long> answering) {
+    long now = System.nanoTime();
+    long last = leadership.last().index();
+    if (!proposerStalls.getAsBoolean()
+        || !members.majority(id -> answering.getOrDefault(id, -1L) >= last)) {
+      proposingNanos = now;
+    }
+    return now - proposingNanos > election.toNanos();
   }
 
   private void checkDisk() {

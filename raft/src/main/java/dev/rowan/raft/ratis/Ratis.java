@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -166,6 +167,10 @@ public final class Ratis implements AutoCloseable {
     roles.start();
     // The log may have grown over several short runs.
     retention.deleteThrough(applier.persisted().index());
+  }
+
+  public void stepDownWhile(BooleanSupplier stalled) {
+    watch.setProposerStalls(stalled);
   }
 
   /** Runs the periodic work. Called by the Raft thread, once a heartbeat. */

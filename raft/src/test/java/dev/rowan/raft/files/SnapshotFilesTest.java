@@ -34,7 +34,8 @@ class SnapshotFilesTest {
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     RaftMeasures measures = new RaftMeasures();
     PeerLinks links = new PeerLinks(config, 1 << 20, threads, measures);
-    snapshots = new SnapshotFiles(ledger, new SnapshotFolder(folder, 0), links, threads, measures);
+    snapshots =
+        new SnapshotFiles(ledger, new SnapshotFolder(1, folder, 0), links, threads, measures);
   }
 
   @AfterEach

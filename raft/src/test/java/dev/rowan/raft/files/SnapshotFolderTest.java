@@ -13,12 +13,13 @@ class SnapshotFolderTest {
 
   @Test
   void roomForTheCopyAloneIsTooLittleToWriteIt() throws Exception {
-    SnapshotFolder folder = new SnapshotFolder(path, 0);
+    SnapshotFolder folder = new SnapshotFolder(0xabc, path, 0);
     long mostOfTheDisk = Files.getFileStore(path).getUsableSpace() / 10 * 9;
 
     folder.checkRoomFor(mostOfTheDisk);
 
     assertThatThrownBy(() -> folder.checkRoomToWrite(mostOfTheDisk))
+        .hasMessageContaining("(member abc) has")
         .isInstanceOf(PeerError.class)
         .hasMessageContaining("no room for a copy of the store");
   }

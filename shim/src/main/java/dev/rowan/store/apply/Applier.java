@@ -36,6 +36,7 @@ import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
 import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.Expiries;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.request.Caller;
@@ -66,6 +67,7 @@ public final class Applier {
   private final Identity identity;
   private final Renewals renewals;
   private final List<Consumer<Metrics>> counts = new ArrayList<>();
+  private Expiries expiries = Expiries.NONE;
 
   /** How other instances learn of a renewal. Each one expires leases by its own clock. */
   public enum Renewals {
@@ -126,6 +128,11 @@ public final class Applier {
   /** Counts what was applied, once it is committed. */
   public void count(Metrics metrics) {
     counts.forEach(count -> count.accept(metrics));
+  }
+
+  /** The last revisions of the batch that no client has caused. */
+  public Expiries expiries() {
+    return expiries;
   }
 
   private TxnResponse txn(TxnRequest request) throws LogException {
@@ -267,7 +274,9 @@ public final class Applier {
       ended.forEach(leases::renew);
       return 0;
     }
+    long before = pending.revision();
     ended.forEach(this::end);
+    expiries = expiries.plus(new Expiries(before, pending.revision()));
     counts.add(metrics -> metrics.leasesExpired(ended.size()));
     return ended.size();
   }

@@ -14,6 +14,7 @@ import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.model.Expiries;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Forwarding;
 import dev.rowan.store.request.QueuedCommand;
@@ -55,6 +56,7 @@ final class BatchCommit {
   private final OutageLog outage = new OutageLog("writes", System::nanoTime);
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
+  private volatile Expiries expiries = Expiries.NONE;
   private volatile boolean stopping;
 
   BatchCommit(
@@ -77,6 +79,11 @@ final class BatchCommit {
   /** Gives batches their times, which a history needs. */
   void storeTimes() {
     clock.switchOn();
+  }
+
+  /** Any thread. */
+  Expiries expiries() {
+    return expiries;
   }
 
   /** Logs outages of the database for writes. */
@@ -205,6 +212,8 @@ final class BatchCommit {
       } else {
         append(pending, applied);
       }
+      Expiries before = expiries;
+      expiries = before.plus(applier.expiries());
       applier.count(metrics);
       responses.forEach(Runnable::run);
       applied.clear();

@@ -13,8 +13,10 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.Threads;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.Garbage;
+import dev.rowan.store.model.Expiries;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
@@ -25,11 +27,13 @@ import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Registrar;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.StreamObserver;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +75,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   private final Backlog backlog;
   private final Thread thread;
+  private final AtomicLong rounds = new AtomicLong();
+  private final ProgressWatch progress;
   private volatile List<Queued> inFlight = List.of();
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
@@ -114,6 +120,23 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.backlog = new Backlog(host.memory().queueBytes());
     this.thread = host.named("rowan-sequencer", this::run);
+    this.progress =
+        new ProgressWatch(
+            host.clock(),
+            requestTimeout,
+            rounds::get,
+            () -> backlog.size() > 0,
+            () -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()));
+  }
+
+  /** Begins the checks for {@link #isStalled}. */
+  public void watchProgress(Threads threads) {
+    threads.every(ProgressWatch.PERIOD, progress::check);
+  }
+
+  @Override
+  public boolean isStalled() {
+    return progress.isStalled();
   }
 
   @Override
@@ -371,6 +394,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return state.head();
   }
 
+  public Expiries expiries() {
+    return commits.expiries();
+  }
+
   /** Whether a batch was rejected since the last call because the database has no space left. */
   public boolean foundNoSpace() {
     return commits.foundNoSpace();
@@ -396,6 +423,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
         backlog.awaitMore();
         workInTurn(backlog.gather(first));
         grace.workEnds();
+        rounds.incrementAndGet();
         if (!forwarding.appendsHere()) {
           grace.notAppending();
         }

@@ -37,6 +37,9 @@ public interface CommandQueue {
    */
   CompletableFuture<Long> sync(long position, boolean certain);
 
+  /** Whether commands have waited for a request's time without any progress. */
+  boolean isStalled();
+
   /** The head that the index is at, or is just being published at. */
   Head head();
 }

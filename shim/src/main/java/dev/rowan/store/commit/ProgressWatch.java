@@ -1,0 +1,76 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.store.host.Clock;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices a sequencer that makes no progress while commands wait, whatever it waits for. A long
+ * computation, such as a large deletion, counts as progress. The timer thread calls {@link #check},
+ * and any thread may ask.
+ */
+final class ProgressWatch {
+  private static final Logger log = LoggerFactory.getLogger(ProgressWatch.class);
+
+  static final Duration PERIOD = Duration.ofSeconds(1);
+
+  /** The processor time in one period that shows a computation. */
+  private static final Duration COMPUTING_MIN = PERIOD.dividedBy(20);
+
+  private final Clock clock;
+  private final Duration limit;
+  private final LongSupplier rounds;
+  private final BooleanSupplier commandsWait;
+  private final LongSupplier cpuNanos;
+
+  private long seenRounds;
+  private long progressNanos;
+
+  /** At the last check; negative if that found progress without it. */
+  private long seenCpuNanos = -1;
+
+  /** The round in which the sequencer has stalled; negative if it never has. */
+  private volatile long stalledRound = -1;
+
+  /**
+   * @param rounds counts the sequencer's finished rounds of work
+   * @param cpuNanos the processor time of its thread
+   */
+  ProgressWatch(
+      Clock clock,
+      Duration limit,
+      LongSupplier rounds,
+      BooleanSupplier commandsWait,
+      LongSupplier cpuNanos) {
+    this.clock = clock;
+    this.limit = limit;
+    this.rounds = rounds;
+    this.commandsWait = commandsWait;
+    this.cpuNanos = cpuNanos;
+    progressNanos = clock.nanoTime();
+  }
+
+  void check() {
+    long round = rounds.getAsLong();
+    boolean waiting = round == seenRounds && commandsWait.getAsBoolean();
+    long cpu = waiting ? cpuNanos.getAsLong() : -1;
+    boolean computing = seenCpuNanos >= 0 && cpu - seenCpuNanos >= COMPUTING_MIN.toNanos();
+    seenRounds = round;
+    seenCpuNanos = cpu;
+    if (!waiting || computing) {
+      progressNanos = clock.nanoTime();
+      stalledRound = -1;
+    } else if (clock.since(progressNanos).compareTo(limit) >= 0 && stalledRound != round) {
+      stalledRound = round;
+      log.warn(
+          "requests wait and nothing is committed, so this server is not ready. Check its disk or its database");
+    }
+  }
+
+  boolean isStalled() {
+    return stalledRound == rounds.getAsLong();
+  }
+}
