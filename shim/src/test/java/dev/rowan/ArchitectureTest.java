@@ -272,7 +272,7 @@ class ArchitectureTest {
   void onlyTheS3BucketKnowsTheAwsSdk() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.(S3Bucket|AwsHttp)(\\$.*)?")
+        .haveNameNotMatching(".*\\.(S3Bucket|S3Answer|AwsHttp)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")

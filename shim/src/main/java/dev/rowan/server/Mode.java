@@ -23,6 +23,11 @@ interface Mode {
   /** Starts the mode's own work, after the store has started. The parts close before the store. */
   default void start(Parts parts) {}
 
+  /** Whether this server continues a quorum alone, without the writes that it has missed. */
+  default boolean isForced() {
+    return false;
+  }
+
   /** Makes the service behind {@code rowan switch}. */
   default BindableService takeoverService() {
     return TakeoverService.absent();

@@ -48,6 +48,11 @@ final class QuorumMode implements Mode {
     return opening.startup(member).run(store -> join(opening, (Endpoint.Sqlite) store), null);
   }
 
+  @Override
+  public boolean isForced() {
+    return member.start() == QuorumConfig.Start.FORCE_NEW;
+  }
+
   private Store join(Opening opening, Endpoint.Sqlite store) throws LogException, StartException {
     opening.pages().reached(StartPages.Stage.MEMBERS);
     Quorum quorum;

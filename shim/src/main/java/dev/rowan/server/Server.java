@@ -151,7 +151,9 @@ public final class Server implements AutoCloseable {
     BackupStatus backups =
         backup == null
             ? null
-            : parts.add(Backups.start(store, config.endpoint(), backup, host)).status();
+            : parts
+                .add(Backups.start(store, config.endpoint(), mode.isForced(), backup, host))
+                .status();
     if (backup == null) {
       MissingBackup.watch(store, config.endsBackup(), metrics.register());
     }

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * alive                                           the writer's sign of life
+ * pulses/000042/…                                 the same, if alive can't be replaced
  * claims/000042                                   who writes generation 42
  * 000042-ID/snapshot                              etcd's format
  * 000042-ID/ready                                 written after the snapshot
@@ -44,6 +45,7 @@ public final class Archive implements AutoCloseable {
   private static final String CLAIMS = "claims/";
   static final String READY = "ready";
   private static final String PULSE = "alive";
+  private static final String EXPIRED = "expired-";
   private static final int JSON_BYTES_MAX = 1 << 16;
   private static final int BUFFER_BYTES = 1 << 16;
 
@@ -106,13 +108,43 @@ public final class Archive implements AutoCloseable {
 
   /** Stores an object, and reads it back. */
   public void put(String name, ByteSource content) throws IOException {
-    bucket.put(name, content);
+    try {
+      bucket.put(name, content);
+    } catch (BucketException e) {
+      // An earlier attempt may have stored it in a bucket that forbids overwriting.
+      if (e.isTemporary() || !isStoredAlready(name, content)) {
+        throw e;
+      }
+      return;
+    }
+    if (!isStored(name, content)) {
+      throw new BucketException(url + " does not return what was written to " + name, null);
+    }
+  }
+
+  private boolean isStoredAlready(String name, ByteSource content) {
+    try {
+      return isStored(name, content);
+    } catch (IOException e) {
+      return false; // the upload's own error says more
+    }
+  }
+
+  private boolean isStored(String name, ByteSource content) throws IOException {
     try (InputStream stored = Download.open(bucket, name, content.size());
         InputStream own = content.openStream()) {
-      if (stored == null || !equal(stored, own)) {
-        throw new BucketException(url + " does not return what was written to " + name, null);
-      }
+      return stored != null && equal(stored, own);
     }
+  }
+
+  /** Notes that only expired leases have changed a generation's store, up to a revision. */
+  public void markExpiredOnly(Point point) throws IOException {
+    put(point.generation().name() + "/" + EXPIRED + point.revision(), ByteSource.empty());
+  }
+
+  boolean isExpiredOnly(Point point) throws BucketException {
+    return bucket.list(point.generation().name() + "/").stream()
+        .anyMatch(entry -> entry.name().equals(EXPIRED + point.revision()));
   }
 
   private static boolean equal(InputStream one, InputStream other) throws IOException {
@@ -131,8 +163,13 @@ public final class Archive implements AutoCloseable {
 
   /** The writer's last sign of life; null if it is missing or damaged. */
   public @Nullable Pulse pulse() throws BucketException {
+    var numbered = new NumberedPulses(bucket);
+    List<Long> claims = numbered.exist() ? claims() : List.of();
+    String name = claims.isEmpty() ? null : numbered.newest(claims.getLast());
     Pulse.Builder pulse = Pulse.newBuilder();
-    return parse(text(PULSE), pulse) && pulse.getBeat() > 0 ? pulse.build() : null;
+    return parse(text(name == null ? PULSE : name), pulse) && pulse.getBeat() > 0
+        ? pulse.build()
+        : null;
   }
 
   /** As {@link #pulse}, but also null if the bucket refuses the object. */
@@ -148,7 +185,18 @@ public final class Archive implements AutoCloseable {
     bucket.put(PULSE, json(pulse));
   }
 
+  /** Stores a pulse under a new name. The last two stay, so that a reader finds what it listed. */
+  public void putNumbered(Pulse pulse, long claim) throws IOException {
+    bucket.put(NumberedPulses.name(claim, pulse.getBeat()), json(pulse));
+    try {
+      bucket.delete(NumberedPulses.name(claim, Math.max(0, pulse.getBeat() - 2)));
+    } catch (BucketException e) {
+      // It is deleted with its claim.
+    }
+  }
+
   public void deleteClaim(long number) throws BucketException {
+    new NumberedPulses(bucket).delete(number);
     bucket.delete(claimName(number));
   }
 
@@ -264,9 +312,9 @@ public final class Archive implements AutoCloseable {
       deleteClaim(generation.number());
     }
     bucket.delete(generation.name() + "/" + READY);
-    for (Point point : points(generation)) {
-      if (point.number() > 0) {
-        bucket.delete(point.name());
+    for (Bucket.Entry entry : bucket.list(generation.name() + "/")) {
+      if (Point.ofSegment(generation, entry) != null || entry.name().matches(EXPIRED + "[0-9]+")) {
+        bucket.delete(generation.name() + "/" + entry.name());
       }
     }
     bucket.delete(generation.name() + "/" + Point.SNAPSHOT);
@@ -331,6 +379,11 @@ public final class Archive implements AutoCloseable {
 
   private static String keyOf(Generation generation) {
     return Objects.requireNonNull(generation.ready()).getKey();
+  }
+
+  /** The same archive with the keys that a restore would find in the key file now. */
+  public Archive withKeysOnDisk() throws IOException {
+    return new Archive(bucket, keys.readAgain(), url);
   }
 
   /** Whether the key file opens a generation that is ready. */

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param generations oldest first
  * @param last the newest generation that has had a whole snapshot; null for none
  * @param newest as from {@link Archive#newest}
- * @param lastWrite null if nothing of a backup is left
+ * @param lastWrite null if nothing of a backup is left. The expiry of a lease in a restored store
+ *     is no write, because that store may be a spare that no client uses
  */
 public record ArchiveEnd(
     long claimed,
@@ -44,12 +45,20 @@ public record ArchiveEnd(
         last != null && backup ? lastWrite(archive, last, newest) : null);
   }
 
-  private static LastWrite lastWrite(Archive archive, Generation last, @Nullable Point newest) {
+  private static LastWrite lastWrite(Archive archive, Generation last, @Nullable Point newest)
+      throws BucketException {
     long revision =
         newest != null && newest.generation().writer() == last.writer() ? newest.revision() : 0;
     Ready ready = last.ready();
     if (ready != null && revision == ready.getInheritedRevision()) {
       return ready.getInherited();
+    }
+    Ready ofNewest = newest == null || revision == 0 ? null : newest.generation().ready();
+    if (newest != null
+        && ofNewest != null
+        && inheritsFromAnotherStore(ofNewest)
+        && archive.isExpiredOnly(newest)) {
+      return ofNewest.getInherited();
     }
     Claim claim = ready == null ? archive.claimIfReadable(last.number()) : null;
     return LastWrite.newBuilder()
@@ -57,6 +66,12 @@ public record ArchiveEnd(
         .setRevision(revision)
         .setClusterId(claim == null ? last.clusterId() : claim.getClusterId())
         .build();
+  }
+
+  /** Whether a generation's store was restored, and had got no client's write before it. */
+  public static boolean inheritsFromAnotherStore(Ready ready) {
+    return ready.getInheritedRevision() != 0
+        && ready.getInherited().getClusterId() != ready.getHead().getClusterId();
   }
 
   /** The highest number that a claim or a generation has. */

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a key file. The first one encrypts, and all decrypt. Tink does the cryptography, with
@@ -29,7 +31,7 @@ import java.util.Objects;
  */
 public final class ArchiveKeys {
   /** Encrypts nothing. */
-  public static final ArchiveKeys NONE = new ArchiveKeys(Map.of());
+  public static final ArchiveKeys NONE = new ArchiveKeys(Map.of(), null);
 
   private static final int KEY_BYTES = 32;
   private static final int FILE_BYTES_MAX = 1 << 16;
@@ -40,7 +42,11 @@ public final class ArchiveKeys {
   /** By fingerprint, in the file's order. */
   private final Map<String, ByteString> keys;
 
-  private ArchiveKeys(Map<String, ByteString> keys) {
+  /** Null unless the keys come from a file that can be read twice, unlike a pipe. */
+  private final @Nullable Path file;
+
+  private ArchiveKeys(Map<String, ByteString> keys, @Nullable Path file) {
+    this.file = file;
     this.keys = keys;
   }
 
@@ -71,7 +77,11 @@ public final class ArchiveKeys {
     if (keys.isEmpty()) {
       throw new IOException(file + " has no key" + advice);
     }
-    return new ArchiveKeys(keys);
+    return new ArchiveKeys(keys, Files.isRegularFile(file) ? file : null);
+  }
+
+  ArchiveKeys readAgain() throws IOException {
+    return file == null ? this : read(file);
   }
 
   /** Returns no bytes if the text is malformed. */

@@ -95,6 +95,9 @@ public final class ArchiveRestore {
     if (chain == null) {
       return null;
     }
+    if (member != null && at == null && chain.generation().clusterId() == member.clusterId()) {
+      RunningQuorum.check(archive, chain.generation());
+    }
     String warning = warning(archive, at, chain);
     long raised = plan.bump.applyAsLong(chain);
     Point newest = end.newest();
@@ -127,7 +130,12 @@ public final class ArchiveRestore {
     if (at == null) {
       return archive.unfinished();
     }
-    return at.getRevision() > 0 ? "" : chain.clockWarning(archive);
+    if (at.getRevision() > 0) {
+      return "";
+    }
+    Point newest = archive.newest(archive.generations());
+    boolean last = newest != null && newest.name().equals(chain.last().name());
+    return chain.clockWarning(archive) + (last ? archive.unfinished() : "");
   }
 
   /** A new data directory is made only after the download. */

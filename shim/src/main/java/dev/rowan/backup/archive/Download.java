@@ -15,6 +15,9 @@ final class Download extends InputStream {
   /** Attempts in a row that may bring no byte. */
   private static final int ATTEMPTS = 10;
 
+  /** The pause after a temporary failure. */
+  private static final Duration PAUSE = Duration.ofSeconds(3);
+
   private final Bucket bucket;
   private final String name;
   private final long bytesMin;
@@ -44,17 +47,17 @@ final class Download extends InputStream {
         in = bucket.get(name, position);
         return in;
       } catch (BucketException e) {
-        if (++failures >= ATTEMPTS || e.pause().isZero()) {
+        if (++failures >= ATTEMPTS || !e.isTemporary()) {
           throw e;
         }
-        pause(e.pause());
+        pause();
       }
     }
   }
 
-  private static void pause(Duration pause) throws InterruptedIOException {
+  private static void pause() throws InterruptedIOException {
     try {
-      Thread.sleep(pause);
+      Thread.sleep(PAUSE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");

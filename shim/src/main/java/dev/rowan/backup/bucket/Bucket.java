@@ -54,6 +54,17 @@ public interface Bucket extends AutoCloseable {
   /** Deletes an object if it exists. */
   void delete(String name) throws BucketException;
 
+  /** Deletes an object, unless a lock of the bucket still protects it. */
+  default void deleteUnlessLocked(String name) throws BucketException {
+    try {
+      delete(name);
+    } catch (BucketException e) {
+      if (!e.isLocked()) {
+        throw e;
+      }
+    }
+  }
+
   /** Frees the space of uploads into a folder that a crash interrupted. */
   void abortUploads(String folder) throws BucketException;
 

@@ -21,6 +21,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,12 +104,16 @@ final class FolderBucket implements Bucket {
   }
 
   private void createFolder(Path folder) throws IOException {
+    Path parent = Objects.requireNonNull(folder.getParent());
+    if (parent.startsWith(root) && !parent.equals(root) && !Files.isDirectory(parent)) {
+      createFolder(parent);
+    }
     try {
       Files.createDirectory(folder, PRIVATE);
     } catch (FileAlreadyExistsException e) {
       // Another writer was first.
     }
-    sync(root);
+    sync(parent);
   }
 
   private static void copy(ByteSource content, Path part) throws IOException {
@@ -200,8 +205,10 @@ final class FolderBucket implements Bucket {
 
   private void deleteIfEmpty(Path folder) throws IOException {
     try {
-      if (!folder.equals(root)) {
-        Files.deleteIfExists(folder);
+      for (Path each = folder;
+          each != null && each.startsWith(root) && !each.equals(root);
+          each = each.getParent()) {
+        Files.deleteIfExists(each);
       }
     } catch (DirectoryNotEmptyException e) {
       // It stays for its other files.

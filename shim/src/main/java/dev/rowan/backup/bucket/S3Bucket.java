@@ -1,5 +1,6 @@
 package dev.rowan.backup.bucket;
 
+import com.google.common.base.Strings;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.google.common.io.ByteSource;
@@ -14,16 +15,13 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.HttpStatusCode;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
@@ -44,8 +42,8 @@ import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /**
- * A bucket in S3, or in a server with its API. Only this class and its HTTP client load the AWS
- * SDK.
+ * A bucket in S3, or in a server with its API. Only this class, its answers and its HTTP client
+ * load the AWS SDK.
  */
 final class S3Bucket implements Bucket {
   /** Larger objects are uploaded in parts of this size. */
@@ -57,16 +55,7 @@ final class S3Bucket implements Bucket {
   /** Ends an upload that the server stopped reading. One part then needs 0.5 Mbit/s. */
   private static final Duration REQUEST_MAX = Duration.ofMinutes(5);
 
-  /** The pause after a failure of the network or the server. */
-  private static final Duration PAUSE = Duration.ofSeconds(3);
-
   private static final int PARTIAL_CONTENT = 206;
-  private static final int CONFLICT = 409;
-  private static final int PRECONDITION_FAILED = 412;
-  private static final int NOT_IMPLEMENTED = 501;
-
-  private static final Set<String> BAD_CREDENTIALS =
-      Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken");
 
   // S3 compares an upload with this checksum. Buckets with Object Lock demand it.
   @SuppressWarnings("deprecation")
@@ -147,30 +136,14 @@ final class S3Bucket implements Bucket {
     try {
       return call.with(client(), key);
     } catch (S3Exception e) {
-      boolean passes = e.statusCode() >= HttpStatusCode.INTERNAL_SERVER_ERROR;
-      throw new BucketException(explain(e, what), e, passes ? PAUSE : Duration.ZERO);
+      S3Answer answer = S3Answer.of(e);
+      throw new BucketException(answer.explain(what, bucket), e, answer.kind());
     } catch (BucketException e) {
       throw e;
     } catch (SdkException | IOException | UncheckedIOException e) {
-      throw new BucketException(explain(String.valueOf(e.getMessage()), what), e, PAUSE);
+      throw new BucketException(
+          explain(String.valueOf(e.getMessage()), what), e, BucketException.Kind.TEMPORARY);
     }
-  }
-
-  private String explain(S3Exception e, String what) {
-    AwsErrorDetails details = e.awsErrorDetails();
-    String code = details == null || details.errorCode() == null ? "" : details.errorCode();
-    String text = details == null || details.errorMessage() == null ? "" : details.errorMessage();
-    String answer = " (" + (e.statusCode() + " " + code + " " + text).strip() + ")";
-    if (BAD_CREDENTIALS.contains(code)) {
-      return "S3 rejects the credentials" + answer;
-    }
-    if (code.equals("NoSuchBucket")) {
-      return "there is no bucket " + bucket + ": create it" + answer;
-    }
-    return e.statusCode() == HttpStatusCode.FORBIDDEN
-            && (code.isEmpty() || code.equals("AccessDenied"))
-        ? "the credentials lack the permission " + what + answer
-        : what + " failed" + answer;
   }
 
   private String explain(String error, String what) {
@@ -211,12 +184,14 @@ final class S3Bucket implements Bucket {
               try {
                 return s3.putObject(request(key, content).ifNoneMatch("*").build(), body(content));
               } catch (S3Exception e) {
-                return switch (e.statusCode()) {
-                  case CONFLICT, PRECONDITION_FAILED -> e;
-                  case NOT_IMPLEMENTED ->
-                      s3.putObject(request(key, content).build(), body(content));
-                  default -> throw e;
-                };
+                S3Answer answer = S3Answer.of(e);
+                if (answer.isUnsupported()) {
+                  return s3.putObject(request(key, content).build(), body(content));
+                }
+                if (answer.isTaken()) {
+                  return e;
+                }
+                throw e;
               }
             });
   }
@@ -322,6 +297,13 @@ final class S3Bucket implements Bucket {
               .formatted(bucket, config.pathStyle() ? "" : ", and set --backup-s3-path-style"),
           null);
     }
+    if (Boolean.TRUE.equals(page.isTruncated())
+        && Strings.isNullOrEmpty(page.nextContinuationToken())) {
+      throw new BucketException(
+          "the server has truncated a listing of the bucket %s without a continuation token. Rowan needs ListObjectsV2: upgrade the server"
+              .formatted(bucket),
+          null);
+    }
   }
 
   @Override
@@ -348,11 +330,19 @@ final class S3Bucket implements Bucket {
   /** Deletes one object at a time: servers differ in the checksum that they demand for several. */
   @Override
   public void delete(String name) throws BucketException {
-    var _ =
-        call(
-            "DeleteObject",
-            name,
-            (s3, key) -> s3.deleteObject(each -> each.bucket(bucket).key(key)));
+    remove(
+        "DeleteObject", name, (s3, key) -> s3.deleteObject(each -> each.bucket(bucket).key(key)));
+  }
+
+  /** Makes a call that has reached its goal if its subject doesn't exist. */
+  private void remove(String permission, String name, Call<Object> removal) throws BucketException {
+    try {
+      var _ = call(permission, name, removal);
+    } catch (BucketException e) {
+      if (!(e.getCause() instanceof S3Exception answer && S3Answer.of(answer).isAbsent())) {
+        throw e;
+      }
+    }
   }
 
   @Override
@@ -370,14 +360,13 @@ final class S3Bucket implements Bucket {
                     .filter(upload -> upload.key().startsWith(prefix))
                     .toList());
     for (MultipartUpload upload : uploads) {
-      var _ =
-          call(
-              "AbortMultipartUpload",
-              folder,
-              (s3, _) -> {
-                abort(s3, upload.key(), upload.uploadId());
-                return upload;
-              });
+      remove(
+          "AbortMultipartUpload",
+          folder,
+          (s3, _) -> {
+            abort(s3, upload.key(), upload.uploadId());
+            return upload;
+          });
     }
   }
 

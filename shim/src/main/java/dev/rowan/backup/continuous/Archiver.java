@@ -193,6 +193,22 @@ final class Archiver {
     return written;
   }
 
+  /** Checks the generation between two segments, for intervals that exceed the checks' period. */
+  synchronized void checkGeneration() {
+    GenerationWriter writer = writing;
+    if (writer != null && !writer.isEnded() && fenceCheck.isDue()) {
+      var _ =
+          attempt(
+              BackupTask.SEGMENT,
+              () -> {
+                BucketException unchecked = check(writer);
+                if (unchecked != null) {
+                  throw unchecked;
+                }
+              });
+    }
+  }
+
   private static void discard(GenerationWriter writer) {
     try {
       writer.discard();
@@ -357,6 +373,7 @@ final class Archiver {
   private void begin(Fence.Offer offer) throws IOException, LogException {
     String name = fence.claim(offer);
     claimed = Generation.number(name);
+    var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
     // The files of an interrupted snapshot go first, so that a crash loop leaves at most one.
     var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
     PruningHold hold = store.holdPruning("backup", shared.holdMax());
@@ -372,7 +389,11 @@ final class Archiver {
       status.addUploaded(bytes);
       fence.check(name);
       // Moments before this one may expire once it is old enough, so it must not be too early.
-      Ready ready = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis()).build();
+      Ready.Builder completed = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis());
+      if (shared.hasOnlyExpired(taken.ready(), completed.getHead().getRevision())) {
+        completed.setInheritedRevision(completed.getHead().getRevision());
+      }
+      Ready ready = completed.build();
       archive.put(name, ready);
       // The old generation reaches past the snapshot, so that no revision lies between the two.
       var _ = archiveChanges();
@@ -433,7 +454,10 @@ final class Archiver {
             BackupTask.RETENTION,
             () -> {
               Expiry expiry = new Expiry(archive, own);
-              var _ = attempt(BackupTask.KEY, () -> Audit.checkKeys(archive, expiry.kept()));
+              var _ =
+                  attempt(
+                      BackupTask.KEY,
+                      () -> Audit.checkKeys(archive.withKeysOnDisk(), expiry.kept()));
               Drills drills = Drills.read(archive.bucket(), clocks.now());
               Exception audit =
                   outcome(

@@ -6,6 +6,8 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Host;
 import java.time.Duration;
 import java.util.List;
@@ -49,16 +51,9 @@ public final class Backups implements AutoCloseable {
   /** Whether the archive got the last changes. */
   private volatile boolean saved;
 
-  private Backups(Store store, Endpoint endpoint, BackupConfig config, Host host) {
+  private Backups(Store store, WriterRole role, BackupConfig config, Host host) {
     archive = config.archive().open();
-    archiver =
-        new Archiver(
-            store,
-            archive,
-            config,
-            Clocks.SYSTEM,
-            WriterRole.of(store, endpoint),
-            segmentWanted::release);
+    archiver = new Archiver(store, archive, config, Clocks.SYSTEM, role, segmentWanted::release);
     this.config = config;
     pulses = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
@@ -72,12 +67,15 @@ public final class Backups implements AutoCloseable {
   /**
    * Starts the backup of a store that serves no client yet. If the store has had one, this waits a
    * moment for the bucket, which may show that the store has lost writes.
+   *
+   * @param forced whether the store was started with --force-new-cluster
    */
-  public static Backups start(Store store, Endpoint endpoint, BackupConfig config, Host host) {
+  public static Backups start(
+      Store store, Endpoint endpoint, boolean forced, BackupConfig config, Host host) {
     if (config.archive().keys().current().isEmpty()) {
       log.warn("Rowan does not encrypt the backup, which holds all values: set --backup-key-file");
     }
-    Backups backups = new Backups(store, endpoint, config, host);
+    Backups backups = new Backups(store, WriterRole.of(store, endpoint, forced), config, host);
     backups.status().register(host.metrics().register(), config);
     store.threads().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
     LostWrites lostWrites = store.lostWrites();
@@ -119,14 +117,24 @@ public final class Backups implements AutoCloseable {
   private void writeSegments() throws InterruptedException {
     try {
       while (!segmentsEnd) {
-        long began = System.nanoTime();
-        boolean written = archiver.archiveChanges();
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        await(segmentWanted, written ? config.interval().minus(took) : Archiver.retryPause(config));
+        Deadline next = Clock.SYSTEM.after(config.interval());
+        if (archiver.archiveChanges()) {
+          checkUntil(next);
+        } else {
+          var _ = await(segmentWanted, Archiver.retryPause(config));
+        }
       }
       saved = archiver.finish();
     } finally {
       archiver.end();
+    }
+  }
+
+  /** Waits until a segment is due or wanted. */
+  private void checkUntil(Deadline next) throws InterruptedException {
+    while (!await(segmentWanted, Comparators.min(next.remaining(), Archiver.FENCE_PERIOD))
+        && !next.hasPassed()) {
+      archiver.checkGeneration();
     }
   }
 
@@ -141,13 +149,13 @@ public final class Backups implements AutoCloseable {
     Duration period = Comparators.min(config.interval(), UPKEEP_PERIOD);
     do {
       archiver.maintainGenerations();
-      await(upkeepWanted, period);
+      var _ = await(upkeepWanted, period);
     } while (!upkeepEnds);
   }
 
-  private static void await(Semaphore wanted, Duration atMost) throws InterruptedException {
-    var _ = wanted.tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
-    wanted.drainPermits();
+  private static boolean await(Semaphore wanted, Duration atMost) throws InterruptedException {
+    boolean woken = wanted.tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    return wanted.drainPermits() > 0 || woken;
   }
 
   /**

@@ -70,16 +70,25 @@ final class DrillRunner {
     }
     Duration age = drills.sincePassed();
     boolean compared = false;
-    for (String generation : unchecked(drills, current)) {
+    IOException unread = null;
+    List<String> readable = readable(current);
+    for (Drills.Mark mark : drills.unreadable()) {
+      if (readable.contains(mark.generation()) && !drills.isDue(mark)) {
+        unread =
+            new IOException(
+                "the bucket did not return generation "
+                    + mark.generation()
+                    + " to a drill, which is repeated each hour");
+      }
+    }
+    for (String generation : unchecked(drills, readable, current)) {
+      Instant began = shared.clocks().now();
       try {
-        compared |= checkEnded(generation, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
+        compared |= checkEnded(generation, began, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
       } catch (BucketException e) {
-        // An object that the bucket refuses twice would hold up all later drills.
-        if (failed != null && failed.generation().equals(generation) && e.pause().isZero()) {
-          new Drills.Mark(shared.clocks().now(), generation, Drills.Kind.DAMAGED)
-              .put(archive.bucket());
-        }
-        throw e;
+        // It must not hold up the other drills.
+        new Drills.Mark(began, generation, Drills.Kind.UNREADABLE).put(archive.bucket());
+        unread = e;
       }
     }
     Duration left = Drills.PERIOD.minus(age);
@@ -88,38 +97,52 @@ final class DrillRunner {
         return Archiver.FENCE_PERIOD;
       }
     }
-    shared.status().succeeded(BackupTask.DRILL);
+    if (unread == null) {
+      shared.status().succeeded(BackupTask.DRILL);
+    } else {
+      shared.status().failed(BackupTask.DRILL, unread);
+    }
     return left.isPositive() && left.compareTo(LOOK_MAX) < 0 ? left : LOOK_MAX;
   }
 
-  /** The generations that have ended since the last check, oldest first. */
-  private List<String> unchecked(Drills drills, GenerationWriter current) throws BucketException {
-    long own = current.generation().number();
+  /** The generations before the current one, oldest first. The audit reports the others. */
+  private List<String> readable(GenerationWriter current) throws BucketException {
     TreeSet<String> names = new TreeSet<>(Comparator.<String>comparingLong(Generation::number));
     for (Generation each : archive.generations()) {
-      // The audit reports the others.
-      if (each.number() < own && each.ready() != null && archive.hasKey(each)) {
+      if (each.number() < current.generation().number()
+          && each.ready() != null
+          && archive.hasKey(each)) {
         names.add(each.name());
       }
     }
     if (ended != null) {
       names.add(ended.generation().name());
     }
+    return List.copyOf(names);
+  }
+
+  /** Of those, the ones that have ended since the last check, or are to be read again. */
+  private static List<String> unchecked(
+      Drills drills, List<String> readable, GenerationWriter current) {
     Drills.Mark last = drills.lastEnded();
-    if (last == null || Generation.number(last.generation()) >= own) {
-      return names.isEmpty() ? List.of() : List.of(names.last());
+    if (last == null || Generation.number(last.generation()) >= current.generation().number()) {
+      return readable.isEmpty() ? List.of() : List.of(readable.getLast());
     }
-    return List.copyOf(names.tailSet(last.generation(), false));
+    List<String> again =
+        drills.unreadable().stream().filter(drills::isDue).map(Drills.Mark::generation).toList();
+    return readable.stream()
+        .filter(name ->
+            again.contains(name) || Generation.number(name) > Generation.number(last.generation()))
+        .toList();
   }
 
   /** Returns whether the generation was compared with the store too. */
-  private boolean checkEnded(String generation, boolean compare)
+  private boolean checkEnded(String generation, Instant began, boolean compare)
       throws IOException, LogException, CommandException {
     GenerationWriter own =
         ended != null && ended.generation().name().equals(generation) ? ended : null;
     Drill drill =
         own != null && compare ? Drill.prepare(shared.store(), archive, own.archived()) : null;
-    Instant began = shared.clocks().now();
     if (own != null && drill != null) {
       compare(drill, own, began);
     } else {

@@ -10,8 +10,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,7 +29,8 @@ record Drills(List<Mark> marks, Instant now) {
 
   private static final String FOLDER = "drills/";
   private static final Pattern NAME =
-      Pattern.compile("([0-9T.]+Z)-([0-9]{1,18}-[0-9a-f]{16})-(begun|read|passed|damaged)");
+      Pattern.compile(
+          "([0-9T.]+Z)-([0-9]{1,18}-[0-9a-f]{16})-(begun|read|passed|damaged|unreadable)");
 
   static final Duration PERIOD = Duration.ofDays(1);
   private static final Duration RETRY_AFTER = Duration.ofHours(1);
@@ -38,7 +41,9 @@ record Drills(List<Mark> marks, Instant now) {
     READ,
     /** The generation's restore equals the store. */
     PASSED,
-    DAMAGED
+    DAMAGED,
+    /** The bucket did not return an object. That proves no damage, so it is read again. */
+    UNREADABLE
   }
 
   /** The beginning or an outcome of a drill. All of its marks have the same time. */
@@ -109,9 +114,23 @@ record Drills(List<Mark> marks, Instant now) {
   /** The mark of the newest generation that was checked after its end; null for none. */
   @Nullable Mark lastEnded() {
     return marks.stream()
-        .filter(mark -> mark.kind == Kind.READ || mark.kind == Kind.DAMAGED)
+        .filter(mark -> mark.kind != Kind.BEGUN && mark.kind != Kind.PASSED)
         .max(Comparator.comparingLong(mark -> Generation.number(mark.generation)))
         .orElse(null);
+  }
+
+  /** The marks of the generations whose last reading was refused. */
+  List<Mark> unreadable() {
+    Map<String, Mark> outcomes = new LinkedHashMap<>();
+    marks.stream()
+        .filter(mark -> mark.kind != Kind.BEGUN)
+        .forEach(mark -> outcomes.put(mark.generation, mark));
+    return outcomes.values().stream().filter(mark -> mark.kind == Kind.UNREADABLE).toList();
+  }
+
+  /** Whether a generation that was unreadable is to be read again. */
+  boolean isDue(Mark unreadable) {
+    return Duration.between(unreadable.time, now).abs().compareTo(RETRY_AFTER) >= 0;
   }
 
   boolean isDamaged(Generation generation) {
@@ -121,9 +140,13 @@ record Drills(List<Mark> marks, Instant now) {
   /** Deletes the marks that no longer decide anything. */
   void deleteOld(Bucket bucket, List<Generation> kept) throws BucketException {
     List<@Nullable Mark> needed = Arrays.asList(last(_ -> true), lastPassed(), lastEnded());
+    List<Mark> unreadable = unreadable();
     for (Mark mark : marks) {
-      if (!needed.contains(mark) && kept.stream().noneMatch(mark::isDamage)) {
-        bucket.delete(mark.name());
+      boolean pending =
+          unreadable.contains(mark)
+              && kept.stream().anyMatch(each -> each.name().equals(mark.generation));
+      if (!needed.contains(mark) && !pending && kept.stream().noneMatch(mark::isDamage)) {
+        bucket.deleteUnlessLocked(mark.name());
       }
     }
   }

@@ -147,7 +147,8 @@ final class Expiry {
     try {
       deletion.run();
     } catch (BucketException e) {
-      failure = failure == null ? e : failure;
+      // What a lock of the bucket protects is deleted later.
+      failure = failure == null && !e.isLocked() ? e : failure;
     }
   }
 

@@ -46,7 +46,7 @@ final class Fence {
     this.archive = shared.archive();
     this.config = shared.config();
     this.heartbeat = shared.heartbeat();
-    this.succession = new Succession(store, archive, heartbeat.writer, role.shared(), ahead);
+    this.succession = new Succession(store, archive, heartbeat.writer, role, ahead);
     this.liveness = new Liveness(config, shared.clocks());
     this.place = role.place();
   }
@@ -164,8 +164,7 @@ final class Fence {
       throw new IOException("another process claimed generation " + number + " at the same time");
     }
     liveness.reset();
-    heartbeat.setHolding(true);
-    heartbeat.beat(Pulse.State.RUNS);
+    heartbeat.claimed(number);
     succession.note(offer.end, offer.notes);
     return generation;
   }

@@ -1,6 +1,7 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveEnd;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.archive.Generation;
@@ -54,6 +55,9 @@ final class GenerationWriter {
   private volatile boolean doubted;
   private @Nullable Spooled spooled;
 
+  /** The newest revision of which the archive knows that it is no client's write. */
+  private long markedRevision;
+
   /** Of all objects that were uploaded. */
   private long storedBytes;
 
@@ -70,6 +74,12 @@ final class GenerationWriter {
       BackupStatus status,
       Heartbeat heartbeat,
       Runnable writeSoon) {
+    /** Whether no client has written to a restored store up to a revision. */
+    boolean hasOnlyExpired(Ready ready, long revision) {
+      return ArchiveEnd.inheritsFromAnotherStore(ready)
+          && store.expiries().cover(ready.getInheritedRevision(), revision);
+    }
+
     Duration holdMax() {
       return HOLD_MAX.plus(config.interval());
     }
@@ -111,6 +121,7 @@ final class GenerationWriter {
     this.archived =
         new Archived(new Point(generation, 0, head.revision(), generation.began(), 0), head, 0);
     this.hold = hold;
+    this.markedRevision = ready.getInheritedRevision();
   }
 
   Generation generation() {
@@ -126,6 +137,16 @@ final class GenerationWriter {
     upload();
     spool();
     upload();
+    // The store may have told an expiry only after its commit was read.
+    markIfExpiredOnly(archived.point);
+  }
+
+  private void markIfExpiredOnly(Point point) throws IOException {
+    if (point.revision() > markedRevision
+        && shared.hasOnlyExpired(Objects.requireNonNull(generation.ready()), point.revision())) {
+      shared.archive.markExpiredOnly(point);
+      markedRevision = point.revision();
+    }
   }
 
   private void spool() throws IOException, LogException {
@@ -177,6 +198,7 @@ final class GenerationWriter {
     if (segment == null) {
       return;
     }
+    markIfExpiredOnly(segment.end.point);
     shared.archive.put(segment.end.point.name(), segment.file.content());
     long bytes = segment.file.channel().size();
     storedBytes += bytes;

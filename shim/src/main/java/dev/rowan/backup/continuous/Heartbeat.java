@@ -1,6 +1,7 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Pulse;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -22,6 +23,11 @@ final class Heartbeat {
   private volatile boolean yielded;
   private volatile String newest = "";
   private long beats;
+
+  /** The number of this process' last claim, and whether its pulses need names of their own. */
+  private long claim;
+
+  private boolean numbered;
 
   /** The running time that another writer left, and when this one found it. */
   private volatile Inherited inherited = new Inherited(-1, 0);
@@ -48,6 +54,12 @@ final class Heartbeat {
   /** Sets the name of the archive's newest point. */
   void setNewest(String name) {
     newest = name;
+  }
+
+  synchronized void claimed(long number) {
+    claim = number;
+    numbered = false;
+    setHolding(true);
   }
 
   /** Sets whether this process has the newest claim. */
@@ -81,7 +93,7 @@ final class Heartbeat {
         holding = false;
         yielded = state == Pulse.State.YIELDED;
       }
-      archive.put(
+      put(
           Pulse.newBuilder()
               .setWriter(writer)
               .setBeat(++beats)
@@ -89,6 +101,21 @@ final class Heartbeat {
               .setRunningMs(runningMillis())
               .setNewest(newest)
               .build());
+    }
+  }
+
+  /** Earlier versions read only {@code alive}, so that is tried each time. */
+  private void put(Pulse pulse) throws IOException {
+    try {
+      archive.put(pulse);
+    } catch (BucketException e) {
+      numbered |= !e.isTemporary();
+      if (!numbered) {
+        throw e;
+      }
+    }
+    if (numbered) {
+      archive.putNumbered(pulse, claim);
     }
   }
 }

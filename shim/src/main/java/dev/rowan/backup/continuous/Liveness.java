@@ -47,7 +47,10 @@ final class Liveness {
 
   private final BackupConfig config;
   private final Clocks clocks;
-  private final String probe = Permissions.probeName(new SecureRandom().nextLong());
+  private String probe = Permissions.probeName(new SecureRandom().nextLong());
+
+  /** Whether the bucket keeps probes. One is then written only after a pulse was missed. */
+  private boolean keepsProbes;
 
   /** Null before the first look, and after one that failed. */
   private @Nullable String sign;
@@ -105,7 +108,8 @@ final class Liveness {
       return Verdict.GONE;
     }
     silentMillis = same ? silentMillis + passed : 0;
-    writableMillis = same && isWritable(archive) ? writableMillis + passed : 0;
+    boolean early = keepsProbes && silentMillis <= period.toMillis();
+    writableMillis = same && (early || isWritable(archive)) ? writableMillis + passed : 0;
     // An older version shows its life only by segments.
     long needed =
         period
@@ -166,6 +170,10 @@ final class Liveness {
       archive.bucket().delete(probe);
     } catch (BucketException e) {
       // The check of the permissions reports it.
+      if (written || e.isLocked()) {
+        keepsProbes = true;
+        probe = Permissions.probeName(new SecureRandom().nextLong());
+      }
     }
     return written;
   }

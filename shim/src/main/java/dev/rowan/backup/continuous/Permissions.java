@@ -35,12 +35,18 @@ final class Permissions {
   static void check(Archive archive, long memberId) throws IOException {
     Bucket bucket = archive.bucket();
     String probe = probeName(memberId);
-    bucket.put(probe, content(probe));
+    try {
+      bucket.put(probe, content(probe));
+    } catch (BucketException e) {
+      if (!e.isLocked()) {
+        throw e;
+      }
+    }
     List<Call> calls =
         List.of(
             () -> checkRead(archive, probe),
             () -> checkListed(archive, probe),
-            () -> bucket.delete(probe),
+            () -> bucket.deleteUnlessLocked(probe),
             () -> bucket.abortUploads(probe + "/"));
     List<String> errors = new ArrayList<>();
     for (Call call : calls) {

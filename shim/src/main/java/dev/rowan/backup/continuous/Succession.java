@@ -28,12 +28,16 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a store has the archive's last write, or has left it out by a restore. Its own notes
  * tell it which writers of the archive were processes of this store. Used by one thread; blocks.
  */
 final class Succession {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Succession.class);
 
   /** The archive's newest rows that are compared with the store's. */
   private static final int COMPARED_ROWS = 4;
@@ -48,6 +52,7 @@ final class Succession {
   private final Archive archive;
   private final long writer;
   private final boolean shared;
+  private final boolean forced;
   private final Consumer<KnownState> ahead;
 
   /** The head before the first client could write. */
@@ -59,9 +64,10 @@ final class Succession {
    * @param ahead receives the archive's last write if the store lacks it
    */
   Succession(
-      Store store, Archive archive, long writer, boolean shared, Consumer<KnownState> ahead) {
+      Store store, Archive archive, long writer, WriterRole role, Consumer<KnownState> ahead) {
     this.ahead = ahead;
-    this.shared = shared;
+    this.shared = role.shared();
+    this.forced = role.forced();
     this.store = store;
     this.log = store.log();
     this.archive = archive;
@@ -100,7 +106,7 @@ final class Succession {
     ArchiveNote note = notes.note();
     ArchiveNote.Writer known = find(note, last);
     if (known == null && note.hasRestored() && covers(note.getRestored(), last)) {
-      return last.equals(note.getRestored()) ? note.getRestoredRevision() : 0;
+      return last.equals(note.getRestored()) ? restoredRevision(end, note) : 0;
     }
     Point newest = end.newest();
     boolean ofLast =
@@ -120,6 +126,17 @@ final class Succession {
                       : ", and lacks what was archived after its restore",
                   ADVICE));
     }
+    if (forced
+        && Generation.writer(last.getGeneration()) != writer
+        && opened.revision() < last.getRevision()) {
+      LOG.atWarn()
+          .addKeyValue("generation", last.getGeneration())
+          .addKeyValue("archivedRevision", last.getRevision())
+          .addKeyValue("revision", opened.revision())
+          .log(
+              "the archive has writes that this member lacks. Their generation keeps them until it expires");
+      return 0;
+    }
     RevisionSkip skip = lastSkip();
     boolean skipped = skip != null && last.getRevision() < skip.to();
     if (skip != null
@@ -136,6 +153,18 @@ final class Succession {
     return last.getRevision();
   }
 
+  /** An earlier process of the restored store may have archived the expiry of leases. */
+  private static long restoredRevision(ArchiveEnd end, ArchiveNote note) {
+    Point newest = end.newest();
+    boolean own =
+        newest != null
+            && note.getWritersList().stream()
+                .anyMatch(each -> each.getId() == newest.generation().writer());
+    return own && newest != null && note.getRestoredRevision() != 0
+        ? newest.revision()
+        : note.getRestoredRevision();
+  }
+
   private @Nullable RevisionSkip lastSkip() {
     LostWrites lostWrites = store.lostWrites();
     return lostWrites == null ? null : lostWrites.lastSkip();
@@ -148,7 +177,9 @@ final class Succession {
     LastWrite last = end.lastWrite();
     return last != null
         && find(notes.note(), last) != null
-        && store.head().revision() > Math.max(last.getRevision(), opened.revision());
+        && !store
+            .expiries()
+            .cover(Math.max(last.getRevision(), opened.revision()), store.head().revision());
   }
 
   private static ArchiveNote.@Nullable Writer find(ArchiveNote note, LastWrite last) {

@@ -16,13 +16,17 @@ import java.util.function.BooleanSupplier;
  * @param shared whether other instances or members serve the store too
  * @param place identifies an unshared store's file while its machine runs; otherwise 0. Only one
  *     process can serve a file, so an earlier writer in the same place has ended
+ * @param forced whether the operator has chosen to continue without writes that the store lacks
  */
-record WriterRole(BooleanSupplier leads, boolean shared, long place) {
+record WriterRole(BooleanSupplier leads, boolean shared, long place, boolean forced) {
+  WriterRole(BooleanSupplier leads, boolean shared, long place) {
+    this(leads, shared, place, false);
+  }
 
-  static WriterRole of(Store store, Endpoint endpoint) {
+  static WriterRole of(Store store, Endpoint endpoint, boolean forced) {
     boolean shared = store.isShared();
     long place = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? place(file) : 0;
-    return new WriterRole(store.leadership()::leads, shared, place);
+    return new WriterRole(store.leadership()::leads, shared, place, forced);
   }
 
   private static long place(Path file) {

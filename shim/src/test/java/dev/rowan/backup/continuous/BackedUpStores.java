@@ -1,5 +1,7 @@
 package dev.rowan.backup.continuous;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
@@ -198,13 +200,23 @@ abstract class BackedUpStores {
 
   /** One run of a server. */
   final class Machine {
+    static final long LEASE_SECONDS = 900;
+
+    /** How far the store's clock was moved ahead. */
+    private final AtomicLong nanos = new AtomicLong();
+
     final Store store;
     final FaultyBucket bucket = new FaultyBucket(archive().bucket().open());
     final Archiver archiver;
     private boolean killed;
 
     private Machine(Endpoint disk) throws LogException {
-      store = Store.open(disk.open(true), storeConfig, Host.of(MemoryBudget.ofHeap(), _ -> {}));
+      store =
+          Store.open(
+              disk.open(true),
+              storeConfig,
+              Host.of(MemoryBudget.ofHeap(), _ -> {})
+                  .withClock(() -> System.nanoTime() + nanos.get()));
 
       var archive = new Archive(bucket, keys, archive().toString());
       archiver =
@@ -258,7 +270,26 @@ abstract class BackedUpStores {
     }
 
     void grant(long lease) {
-      run(new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(900).build()));
+      grant(lease, LEASE_SECONDS);
+    }
+
+    void grant(long lease, long seconds) {
+      run(
+          new Command.LeaseGrant(
+              LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build()));
+    }
+
+    /** Lets time pass in the store until a lease expires. */
+    void expireLeases() {
+      long before = revision();
+      await()
+          .pollInterval(Duration.ofMillis(1))
+          .ignoreExceptions()
+          .until(() -> {
+            nanos.addAndGet(Duration.ofSeconds(LEASE_SECONDS / 3).toNanos());
+            run(new Command.ExpireLeases(1, Duration.ZERO));
+            return revision() > before;
+          });
     }
 
     void revoke(long lease) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.snapshot.Progress;
 import java.nio.file.Files;
@@ -178,6 +179,73 @@ final class FenceTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(copy.content());
   }
 
+  /** Starts a store with three leased keys that expire one after the other, and stops it. */
+  private void archiveLeases(String disk) throws Exception {
+    Machine live = start(disk);
+    for (long lease = 1; lease <= 3; lease++) {
+      live.grant(lease, Machine.LEASE_SECONDS * lease);
+      live.put("leased" + lease, "", lease);
+    }
+    live.tick();
+    live.kill();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void liveStoreGetsItsArchiveBackUnlessAClientHasWrittenToTheSpare(boolean written)
+      throws Exception {
+    archiveLeases("live");
+    assertThat(restoreIfEmpty("spare")).isTrue();
+    Machine spare = open("spare");
+    spare.expireLeases();
+    spare.tick();
+    if (written) {
+      spare.put("client", "of the spare");
+    }
+    spare.expireLeases();
+    spare.tick();
+    spare.kill();
+    spare = start("spare");
+    spare.expireLeases();
+    spare.tick();
+
+    Machine live = open("live");
+    live.put("client", "of the live store");
+    live.tick(2);
+
+    assertThat(restored(null).keys()).isEqualTo((written ? spare : live).content().keys());
+  }
+
+  @Test
+  void expiredLeaseDoesNotMakeAReplacedStoreLookAhead() throws Exception {
+    archiveLeases("replaced");
+    assertThat(restoreIfEmpty("new")).isTrue();
+    Machine replacement = start("new");
+    Machine replaced = open("replaced");
+    replaced.expireLeases();
+
+    for (int i = 0; i < 10; i++) {
+      replacement.tick();
+      replaced.archiver.maintainGenerations();
+    }
+
+    assertThat(generations()).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void keyFileThatWasReplacedUnderARunningServerIsReported() throws Exception {
+    Path file = Files.writeString(folder.resolve("key"), "11".repeat(32));
+    keys = ArchiveKeys.read(file);
+    Machine machine = start("a");
+    assertThat(machine.error(BackupTask.KEY)).isNull();
+
+    Files.writeString(file, "22".repeat(32));
+    pass(Duration.ofHours(1));
+    machine.tick();
+
+    assertThat(machine.error(BackupTask.KEY)).contains("add that key");
+  }
+
   /** Commit 937e1c2c wrote no pulse, no note in the store, and fewer fields. */
   @Test
   void storeContinuesTheArchiveOfAnOlderVersionAtOnce() throws Exception {
@@ -257,7 +325,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void anUnreadableSegmentIsReportedAndHoldsUpNoDrill() throws Exception {
+  void unreadableSegmentIsReportedUntilItCanBeReadAndHoldsUpNoDrill() throws Exception {
     var _ = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.matches("get 000001-.*/00000001-.*");
@@ -267,8 +335,13 @@ final class FenceTest extends BackedUpStores {
       pass(Duration.ofHours(1));
     }
 
-    assertThat(again.error(BackupTask.DRILL)).isNull();
-    assertThat(again.error(BackupTask.AUDIT)).contains("000001", "damaged");
+    assertThat(again.error(BackupTask.DRILL)).contains("000001");
+    assertThat(again.archiver.status().state().getGoodDrillMs()).isPositive();
+
+    again.bucket.repair();
+    again.tick();
+
+    assertThat(again.archiver.status().state().getFailingList()).isEmpty();
   }
 
   @Test

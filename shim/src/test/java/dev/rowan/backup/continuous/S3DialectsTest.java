@@ -1,0 +1,160 @@
+package dev.rowan.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.continuous.SimulatedS3.Refusal;
+import dev.rowan.harness.Suite;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Backups through the real S3 client, to servers that answer differently from AWS. */
+@Suite.Backup
+final class S3DialectsTest extends BackedUpStores {
+  private static final Map<String, String> CREDENTIALS =
+      Map.of("aws.accessKeyId", "test", "aws.secretAccessKey", "test");
+
+  private SimulatedS3 s3;
+
+  @BeforeEach
+  void startServer() throws IOException {
+    CREDENTIALS.forEach(System::setProperty);
+    s3 = new SimulatedS3(root());
+  }
+
+  @AfterEach
+  void stopServer() {
+    killAll();
+    s3.close();
+    CREDENTIALS.keySet().forEach(System::clearProperty);
+  }
+
+  @Override
+  ArchiveConfig archive() {
+    return new ArchiveConfig(s3.config(), keys);
+  }
+
+  private void lock(int status, String code) {
+    s3.refusals =
+        call -> call.exists() && !call.method().equals("GET") ? new Refusal(status, code) : null;
+  }
+
+  private static List<String> failing(Machine machine) {
+    return machine.archiver.status().state().getFailingList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"403, RetentionPolicyNotMet", "409, ObjectLockedByBucketPolicy"})
+  void lockedBucketTakesBackupsWithoutAnAlertAndIsCleanedUpOnceItsLockEnds(int status, String code)
+      throws Exception {
+    lock(status, code);
+    Machine first = start("a");
+    first.put("a", "1");
+    first.tick(3);
+    first.kill();
+
+    Machine machine = start("a");
+    for (int day = 0; day < 3; day++) {
+      machine.put("day", "" + day);
+      pass(RETENTION);
+      machine.tick(2);
+    }
+
+    assertThat(failing(machine)).isEmpty();
+    assertThat(generations()).containsExactly(1L, 2L, 3L, 4L, 5L);
+    assertThat(restored(null)).isEqualTo(machine.content());
+    s3.refusals = _ -> null;
+    pass(Duration.ofHours(1));
+    machine.tick();
+    assertThat(objects("(pulses/|claims/)?000001.*")).isEmpty();
+  }
+
+  @Test
+  void writerInALockedBucketIsReplacedOnlyOnceItIsSilent() throws Exception {
+    lock(409, "ObjectLockedByBucketPolicy");
+    Machine live = start("live");
+    restoreInto("spare", null);
+    Machine spare = open("spare");
+
+    for (int i = 0; i < 10; i++) {
+      live.tick();
+      spare.archiver.maintainGenerations();
+    }
+    assertThat(generations()).containsExactly(1L);
+
+    live.kill();
+    spare.put("a", "1");
+    spare.tick(14);
+    assertThat(restored(null)).isEqualTo(spare.content());
+  }
+
+  @Test
+  void limitOfVersionsStopsNoGeneration() throws Exception {
+    start("a").kill();
+    s3.refusals =
+        call ->
+            call.method().equals("PUT") && call.name().equals("alive")
+                ? new Refusal(400, "MaxVersionsExceeded")
+                : null;
+
+    Machine machine = start("a");
+    machine.put("a", "1");
+    machine.tick(5);
+
+    assertThat(failing(machine)).isEmpty();
+    assertThat(restored(null)).isEqualTo(machine.content());
+    assertThat(objects("pulses/.*")).hasSize(2);
+  }
+
+  @Test
+  void deletionOfAMissingObjectSucceeds() throws Exception {
+    s3.refusals =
+        call ->
+            call.name().matches("000001-.*/ready") && call.method().equals("PUT")
+                ? new Refusal(403, "AccessDenied")
+                : call.method().equals("DELETE") && !call.exists()
+                    ? new Refusal(404, "NoSuchKey")
+                    : null;
+
+    Machine machine = start("a");
+    machine.tick(2);
+
+    assertThat(failing(machine)).isEmpty();
+    assertThat(objects("000001-.*")).isEmpty();
+  }
+
+  @Test
+  void restoreOutlastsThrottling() throws Exception {
+    Machine machine = start("a");
+    // More than the client's own retries.
+    var refused = new AtomicInteger(5);
+    s3.refusals =
+        call ->
+            call.name().endsWith("/snapshot") && refused.getAndDecrement() > 0
+                ? new Refusal(429, "TooManyRequests")
+                : null;
+
+    assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void truncatedListingIsNotTakenForAWholeOne() throws Exception {
+    Machine machine = start("a");
+    for (int i = 0; i < 6; i++) {
+      machine.put("key" + i, "");
+      machine.tick();
+    }
+    s3.truncatedAfter = 5;
+
+    assertThatThrownBy(() -> restored(null)).hasMessageContaining("truncated a listing");
+  }
+}
