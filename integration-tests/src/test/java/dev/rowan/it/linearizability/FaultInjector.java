@@ -27,6 +27,9 @@ final class FaultInjector {
   /** Some faults outlast the server's request timeout (7 s). */
   private static final long LONG_HOLD_MILLIS = 9000;
 
+  /** Responses of each instance between two faults. A cold server on a busy machine gives few. */
+  private static final int RESPONSES_BETWEEN = 10;
+
   private final Subject subject;
   private final SplittableRandom random;
   private final CountDownLatch firstRoundDone = new CountDownLatch(1);
@@ -76,12 +79,12 @@ final class FaultInjector {
     System.out.println(fault.name() + " for " + holdMillis + " ms");
     change(fault.begin());
     try {
-      awaitResponses(fault.unaffected().get(), "during " + fault.name(), stop);
+      awaitResponses(fault.unaffected().get(), "during " + fault.name(), 1, stop);
       var _ = stop.await(holdMillis, TimeUnit.MILLISECONDS);
     } finally {
       change(fault.end());
     }
-    awaitResponses(subject.instances(), "after " + fault.name(), stop);
+    awaitResponses(subject.instances(), "after " + fault.name(), RESPONSES_BETWEEN, stop);
   }
 
   private void change(Runnable change) {
@@ -106,14 +109,15 @@ final class FaultInjector {
     return changeNanos.orElseGet(System::nanoTime) - changingNanos;
   }
 
-  private static void awaitResponses(List<Instance> instances, String when, CountDownLatch stop) {
+  private static void awaitResponses(
+      List<Instance> instances, String when, int count, CountDownLatch stop) {
     List<Long> before = instances.stream().map(Instance::responseCount).toList();
     for (Instance instance : instances) {
       long countBefore = before.get(instances.indexOf(instance));
       await(instance + " " + when)
           .atMost(RECOVERY_MAX)
           .pollInterval(Duration.ofMillis(20))
-          .until(() -> instance.responseCount() > countBefore || stop.getCount() == 0);
+          .until(() -> instance.responseCount() >= countBefore + count || stop.getCount() == 0);
     }
   }
 }
