@@ -173,7 +173,10 @@ class LateCopyTest {
       cluster.awaitSame("after");
 
       assertThat(cluster.ledger(alone).installs()).isOne();
-      assertThat(logText(cluster.folder(alone))).doesNotContain("lost");
+      // Ratis deletes the old file in the background.
+      await()
+          .ignoreExceptions()
+          .untilAsserted(() -> assertThat(logText(cluster.folder(alone))).doesNotContain("lost"));
     }
   }
 
