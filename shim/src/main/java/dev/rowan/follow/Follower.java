@@ -7,7 +7,6 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.follow.copy.CopyCheck;
-import dev.rowan.follow.copy.Divergence;
 import dev.rowan.follow.copy.EventCopier;
 import dev.rowan.follow.copy.FirstCopy;
 import dev.rowan.follow.copy.Lag;
@@ -188,7 +187,7 @@ public final class Follower implements Upstream, AutoCloseable {
     deadlines.add(relay::rejectLate);
     copy.store.threads().every(timing.poll(), this::checkGates);
     skipWatches();
-    loops.forEach((loop, step) -> loop.start(new Divergence(copy).notedBy(step)));
+    loops.forEach((loop, step) -> loop.start(copy.divergence.notedBy(step)));
   }
 
   private void checkGates() {

@@ -74,6 +74,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -183,11 +184,20 @@ class FollowerTest {
 
   /** The number by which a version decides whether it may open the file. */
   private int format() throws SQLException {
+    return query("PRAGMA user_version");
+  }
+
+  private int fingerprints() throws SQLException {
+    return query(
+        "SELECT count(*) FROM meta WHERE blob NOT NULL AND CAST(id AS TEXT) LIKE 'former/%'");
+  }
+
+  private int query(String sql) throws SQLException {
     try (var connection =
             DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("follower/rowan.db"));
         var statement = connection.createStatement();
-        var version = statement.executeQuery("PRAGMA user_version")) {
-      return version.next() ? version.getInt(1) : 0;
+        var result = statement.executeQuery(sql)) {
+      return result.next() ? result.getInt(1) : 0;
     }
   }
 
@@ -507,19 +517,33 @@ class FollowerTest {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
       var ownership = FollowRows.ownership(stored.blob()).toBuilder();
-      MetaRow row =
-          FollowRows.row(ownership.setOvertakenAt(compactRevision).setIncomplete(true).build());
-      Head head = log.head();
-      log.append(
-          new Batch(
-              7,
-              head.position(),
-              head.token(),
-              head.revision(),
-              head.compactRevision(),
-              List.of(),
-              List.of(row)));
+      append(
+          log,
+          FollowRows.row(ownership.setOvertakenAt(compactRevision).setIncomplete(true).build()));
     }
+  }
+
+  /** Leaves the store as the version without fingerprints did after a switch. */
+  private void deleteFingerprint() throws LogException {
+    try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
+      MetaRow stored = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
+      var id = ByteString.copyFromUtf8("former/" + FollowRows.ownership(stored.blob()).getFence());
+      assertThat(MetaRows.read(log).find(FollowRows.BUCKET, id)).isNotNull();
+      append(log, new MetaRow(FollowRows.BUCKET, id, null));
+    }
+  }
+
+  private static void append(RevisionLog log, MetaRow row) throws LogException {
+    Head head = log.head();
+    log.append(
+        new Batch(
+            7,
+            head.position(),
+            head.token(),
+            head.revision(),
+            head.compactRevision(),
+            List.of(),
+            List.of(row)));
   }
 
   @Test
@@ -636,6 +660,97 @@ class FollowerTest {
     enableAuthentication(source);
 
     await().until(() -> follower.state().getSourceChanged());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"compacted", "no fingerprint"})
+  void clusterThatCannotBeIdentifiedIsReportedButNotFenced(String doubt) throws Exception {
+    source().stop();
+    Path file = folder.resolve("source/rowan.db");
+    Path empty = Files.copy(file, folder.resolve("empty.db"));
+    Running source = source();
+    Running owner = follower();
+    owner.put("a", "1");
+    run(0, owner, "--observe=0s");
+    owner.stop();
+    source.stop();
+    // Like an etcd cluster that is rebuilt with the same flags, it has the same cluster ID.
+    Files.move(empty, file, StandardCopyOption.REPLACE_EXISTING);
+    Files.delete(folder.resolve("source/rowan.db-served"));
+    Running rebuilt = source();
+    rebuilt.put("b", "1");
+    long revision = rebuilt.put("b", "2");
+    if (doubt.equals("compacted")) {
+      compact(rebuilt, revision);
+    } else {
+      deleteFingerprint();
+    }
+
+    Running restarted = follower();
+
+    await().until(() -> restarted.state().getSourceChanged());
+    assertThat(rebuilt.put("b", "3")).isEqualTo(revision + 1);
+  }
+
+  @Test
+  void sourceThatAnEarlierVersionFencedIsFencedAgain() throws Exception {
+    Running source = source();
+    Running owner = follower();
+    run(0, owner, "--observe=0s");
+    owner.stop();
+    deleteFingerprint();
+    var list = AlarmRequest.getDefaultInstance();
+    var maintenance = MaintenanceGrpc.newBlockingStub(source.channel);
+    long fence = maintenance.alarm(list).getAlarms(0).getMemberID();
+    follower();
+    await().until(() -> fingerprints() == 1);
+
+    source.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, fence);
+
+    await().until(() -> maintenance.alarm(list).getAlarmsCount() == 1);
+  }
+
+  @Test
+  void switchDeletesTheFingerprintOfAnAbandonedOne() throws Exception {
+    source();
+    follower().stop();
+    try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
+      append(log, new MetaRow(FollowRows.BUCKET, ByteString.copyFromUtf8("former/1"), Member.ALL));
+    }
+
+    run(0, follower(), "--observe=0s");
+
+    await().until(() -> fingerprints() == 1);
+  }
+
+  @Test
+  void restartAgainstARestoredSourceWithAnEqualRevisionServesNoLostWrite() throws Exception {
+    loseAWriteAtTheSource(source());
+    Files.delete(folder.resolve("source/rowan.db-served"));
+    source().put("a", "other");
+    Running first = follower();
+    first.failure.join();
+    first.stop();
+
+    Running restarted = follower();
+
+    var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    assertThatThrownBy(() -> restarted.kv().withDeadlineAfter(2, TimeUnit.SECONDS).range(read))
+        .hasMessageContaining("DEADLINE_EXCEEDED");
+  }
+
+  @Test
+  void forceNeedsASecondFlagIfAnotherClusterAnswersAtAConfiguredUrl() throws Exception {
+    String dead = "http://127.0.0.1:" + Ports.free();
+    Running source = start("source", sourcePort, "--advertise-client-urls=" + dead);
+    Running follower = follower();
+    await().until(() -> follower.state().getUrlsList().contains(dead));
+    source.stop();
+
+    start("other", sourcePort);
+
+    assertThat(run(1, follower, "--force"))
+        .contains("this store is a copy of cluster", "--assume-stopped");
   }
 
   /** Puts back the source's present file after the follower has acknowledged a write. */

@@ -3,6 +3,7 @@ package dev.rowan.it.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Futures;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
@@ -18,9 +19,9 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
-import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -151,7 +152,7 @@ final class SourceChangesIT {
   void etcdThatWasRestoredWithARaisedRevisionDoesNotOverwriteTheCopy() {
     Path folder = Server.newFolder("restored");
     String snapshot = folder.resolve("snapshot").toString();
-    String data = "--data-dir=" + folder.resolve("data");
+    Path data = folder.resolve("data");
     try (Server etcd = etcd();
         Server rowan = Rowan.overSqlite(TakeoverIT.follow(etcd));
         Client client = rowan.client()) {
@@ -159,23 +160,17 @@ final class SourceChangesIT {
       Tools.etcdctl(etcd, "snapshot", "save", snapshot);
       Tools.etcdctl(rowan, "put", "acknowledged", "1");
       etcd.process().kill();
-      Program restore =
-          Program.run(
-              GoProgram.ETCDUTL,
-              "",
-              List.of(
-                  "snapshot",
-                  "restore",
-                  snapshot,
-                  data,
-                  "--name=source",
-                  "--initial-cluster=" + cluster,
-                  "--initial-advertise-peer-urls=" + Members.url(peerPort),
-                  "--bump-revision=1000000000",
-                  "--mark-compacted"));
-      assertThat(restore.status()).as(restore.output()).isZero();
+      Tools.etcdutlRestore(
+          Path.of(snapshot),
+          data,
+          List.of(
+              "--name=source",
+              "--initial-cluster=" + cluster,
+              "--initial-advertise-peer-urls=" + Members.url(peerPort),
+              "--bump-revision=1000000000",
+              "--mark-compacted"));
 
-      try (Server _ = etcd(data)) {
+      try (Server _ = etcd("--data-dir=" + data)) {
         assertThat(rowan.process().awaitExit()).isOne();
         assertThat(rowan.process().log()).contains("restored from a backup");
       }
@@ -193,19 +188,9 @@ final class SourceChangesIT {
   @Test
   void behindTheProxyCompactionsCostFewCallsAndTheSwitchWorks() {
     int proxyPort = Ports.free();
-    List<String> command =
-        List.of(
-            GoBinaries.path(GoProgram.ETCD).toString(),
-            "grpc-proxy",
-            "start",
-            "--endpoints=127.0.0.1:" + port,
-            "--listen-addr=127.0.0.1:" + proxyPort,
-            "--data-dir=" + Server.newFolder("proxy"));
     try (Server etcd = etcd();
         Client direct = etcd.client();
-        ServerProcess _ =
-            ServerProcess.start(command, etcd.folder().resolve("proxy.log"), "started gRPC proxy")
-                .awaitReady();
+        ServerProcess _ = proxy(etcd, proxyPort);
         Server rowan = Embedded.overSqlite("--follow=" + Members.url(proxyPort));
         Client client = rowan.client()) {
       for (int round = 0; round < 5; round++) {
@@ -226,5 +211,42 @@ final class SourceChangesIT {
 
   private static double ranges(Server etcd) {
     return Scrape.of(etcd.port()).value("etcd_mvcc_range_total");
+  }
+
+  /** Rowan's log has one entry for each batch, so it can have fewer entries than revisions. */
+  @Test
+  void rowanBehindTheProxyIsCopiedAgainAfterItsCompaction() {
+    int proxyPort = Ports.free();
+    String follow = "--follow=" + Members.url(proxyPort);
+    String file = Rowan.newFile();
+    try (Server source = Embedded.overSqlite();
+        Client direct = source.client();
+        ServerProcess _ = proxy(source, proxyPort)) {
+      Embedded.over(file, follow).close();
+      var kv = KVGrpc.newFutureStub(direct.kv().getChannel());
+      IntStream.range(0, 1000)
+          .mapToObj(i -> kv.put(Requests.put("key" + i, "1").build()))
+          .toList()
+          .forEach(Futures::getUnchecked);
+      var _ = direct.kv().compact(CompactionRequest.newBuilder().setRevision(1001).build());
+
+      try (Server rowan = Embedded.over(file, follow)) {
+        await().until(() -> Scrape.of(rowan.port()).value("rowan_follow_recopies_total") == 1);
+      }
+    }
+  }
+
+  private static ServerProcess proxy(Server target, int port) {
+    Path folder = Server.newFolder("proxy");
+    List<String> command =
+        List.of(
+            GoBinaries.path(GoProgram.ETCD).toString(),
+            "grpc-proxy",
+            "start",
+            "--endpoints=127.0.0.1:" + target.port(),
+            "--listen-addr=127.0.0.1:" + port,
+            "--data-dir=" + folder);
+    return ServerProcess.start(command, folder.resolve("proxy.log"), "started gRPC proxy")
+        .awaitReady();
   }
 }

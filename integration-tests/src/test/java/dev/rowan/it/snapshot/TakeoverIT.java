@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.MariaDbServer;
-import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
-import dev.rowan.it.GoProgram;
 import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
@@ -19,7 +17,6 @@ import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
-import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.mvccpb.Event;
@@ -191,28 +188,13 @@ final class TakeoverIT {
   /** etcd's hash includes the row that raised the revision, which is no key. */
   @Test
   void anEtcdWithARaisedRevisionIsComparedByItsKeys() {
-    Path folder = Server.newFolder("bumped");
-    String snapshot = folder.resolve("snapshot").toString();
+    Path snapshot;
     try (Server etcd = Etcd.start()) {
       Tools.etcdctl(etcd, "put", "a", "1");
-      Tools.etcdctl(etcd, "snapshot", "save", snapshot);
+      snapshot = Tools.save(etcd);
     }
-    Program restored =
-        Program.run(
-            GoProgram.ETCDUTL,
-            "",
-            List.of(
-                "snapshot",
-                "restore",
-                snapshot,
-                "--data-dir=" + folder.resolve("data"),
-                "--name=oracle",
-                "--initial-cluster=oracle=http://localhost:2380",
-                "--bump-revision=1000",
-                "--mark-compacted"));
-    assertThat(restored.status()).as(restored.output()).isZero();
 
-    try (Server etcd = Etcd.over(folder, Ports.free());
+    try (Server etcd = Tools.etcdOver(snapshot, "--bump-revision=1000", "--mark-compacted");
         Server rowan = Embedded.overSqlite(follow(etcd))) {
       Tools.etcdctl(rowan, "put", "b", "2");
 

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class LiveImport {
   /** The longest time to wait for the next part of a snapshot. */
   private static final int PART_SECONDS = 120;
+
+  /** Silence after which a download asks whether its server has failed. */
+  private static final int CHECK_SECONDS = 3;
 
   private LiveImport() {}
 
@@ -75,7 +79,7 @@ public final class LiveImport {
       LiveEtcd etcd, Endpoint to, @Nullable MetaRow ownership, Progress progress)
       throws CommandException {
     try (TempFile temp = TempFile.open(TempFile.existing(to.spoolFolder()), 0)) {
-      if (!download(etcd, temp, progress.firstHalf())) {
+      if (!download(etcd, temp, progress.firstHalf(), () -> false)) {
         return Optional.empty();
       }
       RestoreReport report =
@@ -87,32 +91,50 @@ public final class LiveImport {
     }
   }
 
-  /** Downloads a snapshot. Returns false if the user may not take one. */
-  public static boolean download(LiveEtcd etcd, TempFile temp, Progress progress)
+  /**
+   * Downloads a snapshot. Returns false if the user may not take one.
+   *
+   * @param failed whether the server is known to have failed, so that its silence ends the download
+   *     early
+   */
+  public static boolean download(
+      LiveEtcd etcd, TempFile temp, Progress progress, BooleanSupplier failed)
       throws IOException, CommandException {
     BlockingClientCall<?, SnapshotResponse> parts = etcd.snapshot();
     try {
       long bytes = 0;
-      SnapshotResponse part = parts.read(PART_SECONDS, TimeUnit.SECONDS);
+      SnapshotResponse part = nextPart(etcd, parts, failed);
       while (part != null) {
         for (ByteBuffer blob : part.getBlob().asReadOnlyByteBufferList()) {
           temp.write(blob);
         }
         bytes += part.getBlob().size();
         progress.at(bytes, bytes + part.getRemainingBytes());
-        part = parts.read(PART_SECONDS, TimeUnit.SECONDS);
+        part = nextPart(etcd, parts, failed);
       }
       return true;
     } catch (StatusException e) {
       return rejected(etcd, e);
-    } catch (TimeoutException e) {
-      throw new CommandException(
-          "a snapshot at " + etcd + ": nothing came for " + PART_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandException("interrupted", e);
     } finally {
       parts.cancel("no more is wanted", null);
+    }
+  }
+
+  private static @Nullable SnapshotResponse nextPart(
+      LiveEtcd etcd, BlockingClientCall<?, SnapshotResponse> parts, BooleanSupplier failed)
+      throws StatusException, InterruptedException, CommandException {
+    for (int silentSeconds = CHECK_SECONDS; ; silentSeconds += CHECK_SECONDS) {
+      try {
+        return parts.read(CHECK_SECONDS, TimeUnit.SECONDS);
+      } catch (TimeoutException e) {
+        if (silentSeconds >= PART_SECONDS || failed.getAsBoolean()) {
+          throw new CommandException(
+              "a snapshot at " + etcd + ": nothing came for " + silentSeconds + " s", e);
+        }
+      }
     }
   }
 

@@ -9,7 +9,13 @@ import org.jspecify.annotations.Nullable;
  * writes. After a compaction at the source, nothing would show that any more, and a new copy would
  * delete them. The note ends when the source's events continue the copy after all.
  */
-public record Divergence(LocalCopy copy) {
+public final class Divergence {
+  private final LocalCopy copy;
+
+  Divergence(LocalCopy copy) {
+    this.copy = copy;
+  }
+
   /** Makes a step store the note before its failure ends the server. */
   public Loop.Step notedBy(Loop.Step step) {
     return () -> {

@@ -124,7 +124,7 @@ public final class EventCopier implements AutoCloseable {
       return timing.retry();
     }
     if (busy) {
-      new Divergence(copy).clear();
+      copy.divergence.clear();
     }
     unstored = List.of();
     return Duration.ZERO;

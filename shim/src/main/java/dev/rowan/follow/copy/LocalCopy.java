@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalCopy {
   public final Store store;
+  public final Divergence divergence = new Divergence(this);
   private final Replica replica;
   private final Timing timing;
 

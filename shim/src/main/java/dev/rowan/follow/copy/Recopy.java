@@ -101,7 +101,7 @@ public final class Recopy {
     if (!isDue(ownership) || inUse == null) {
       return null;
     }
-    new Divergence(copy).check(ownership.getOvertakenAt());
+    copy.divergence.check(ownership.getOvertakenAt());
     Member member = source.connectAgain(inUse, ownership);
     try {
       SourceWatch watch = copyFrom(member);
@@ -171,7 +171,7 @@ public final class Recopy {
           .addKeyValue("url", member)
           .addKeyValue("bytes", bytes)
           .log("copying the source again");
-      if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED)) {
+      if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED, () -> isReplaced(member))) {
         throw new CommandException(member + " denies a snapshot");
       }
       write(snapshot, "the snapshot of " + member);
@@ -183,6 +183,12 @@ public final class Recopy {
         watch.close();
       }
     }
+  }
+
+  /** Whether the poller has given a member up, and found another one that serves. */
+  private boolean isReplaced(Member member) {
+    Member inUse = source.ready(copy.ownership());
+    return inUse != null && !inUse.url().equals(member.url());
   }
 
   private void write(TempFile snapshot, String name)

@@ -100,7 +100,7 @@ public final class SourcePoller {
     try {
       Member.Position position = ask(ownership);
       leaderless = false;
-      if (new Divergence(copy).isNoted()) {
+      if (copy.divergence.isNoted()) {
         // An equal revision proves nothing until the source's events have been compared.
         waiting.addAll(reads);
         return timing.retry();
@@ -204,7 +204,7 @@ public final class SourcePoller {
     if (position.revision() < known) {
       throw member.wentBackwards(position.revision(), known);
     }
-    new Divergence(copy).check(position.compactRevision());
+    copy.divergence.check(position.compactRevision());
     compactRevision = position.compactRevision();
     lag.answered(position.revision());
     source.verified(member, ownership);

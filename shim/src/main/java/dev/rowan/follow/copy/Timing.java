@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param retry before a failed step is tried again
  * @param answerMax for the source's answer to a short question, before another member is tried
  * @param switchMax until any instance abandons an unfinished switch
- * @param compare between two comparisons of the leases, and two looks at a fenced source
+ * @param compare between two comparisons of the leases, and two checks of an absent former source
  * @param requestMax until a client's request fails
  */
 public record Timing(

@@ -100,7 +100,7 @@ public final class Member implements AutoCloseable {
   /** The source's revisions at one moment. */
   public record Position(long revision, long compactRevision) {}
 
-  /** A member that relays no renewals, or sends them on its only connection. */
+  /** A member with a single connection. */
   public Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
     this(etcd, clusterId, answerMax, new Renewals(() -> etcd));
   }

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the store's leases alive for as long as the fenced source does. The fence doesn't stop
  * renewals, so a forgotten client there would believe that it still holds its lock.
  *
- * <p>After each look, a lease ends no earlier here than it does at the source. The next look comes
- * after half of its remaining time. Used by the thread of the {@link FormerSource}.
+ * <p>After each check, a lease ends no earlier here than it does at the source. The next check
+ * comes after half of its remaining time. Used by the thread of the {@link FormerSource}.
  */
 final class FencedLeases {
   private static final Logger log = LoggerFactory.getLogger(FencedLeases.class);
@@ -34,7 +34,7 @@ final class FencedLeases {
   /** etcd rounds the remaining time down to seconds. */
   private static final Duration ROUNDING = Duration.ofSeconds(1);
 
-  /** Leases in one pass, so that many long ones don't delay the look at a short one. */
+  /** Leases in one pass, so that many long ones don't delay the check of a short one. */
   private static final int PASS_MAX = 1_000;
 
   private final LocalCopy copy;
@@ -46,14 +46,14 @@ final class FencedLeases {
    */
   private @Nullable Map<Long, Long> listed;
 
-  /** Those of them that have had a look. */
+  /** Those of them that have been checked. */
   private final Map<Long, Lease> known = new HashMap<>();
 
   /**
    * @param firstEnd the latest time at which the source ends it without another renewal
    * @param endHere the earliest time at which this store ends it
    */
-  private record Lease(Deadline firstEnd, Deadline endHere, Deadline nextLook) {}
+  private record Lease(Deadline firstEnd, Deadline endHere, Deadline nextCheck) {}
 
   FencedLeases(LocalCopy copy, Timing timing) {
     this.copy = copy;
@@ -61,21 +61,21 @@ final class FencedLeases {
     loggedRenewal = new Throttle(timing.compare());
   }
 
-  /** Lists the leases again at the next look. */
+  /** Lists the leases again at the next check. */
   void forget() {
     listed = null;
     known.clear();
   }
 
-  /** The source has stopped answering, and may have confirmed a renewal since the last look. */
+  /** The source has stopped answering, and may have confirmed a renewal since the last check. */
   void renewAndForget() throws InterruptedException {
     renew(List.copyOf(known.keySet()));
     forget();
   }
 
   /**
-   * Looks at the leases that are due, the shortest first, and renews those that would end too
-   * early. Blocks.
+   * Checks the leases that are due, the shortest first, and renews those that would end too early.
+   * Blocks.
    *
    * @return whether more may be due
    */
@@ -99,7 +99,7 @@ final class FencedLeases {
         .forEach((id, there) -> {
           Lease before = known.remove(id);
           if (there.getTTL() >= 0 && there.getGrantedTTL() > 0) {
-            Lease now = look(there, before);
+            Lease now = checked(there, before);
             known.put(id, now);
             if (before == null || !now.endHere.equals(before.endHere)) {
               renewed.add(id);
@@ -113,16 +113,16 @@ final class FencedLeases {
   }
 
   private static boolean isDue(@Nullable Lease lease) {
-    return lease == null || lease.nextLook.hasPassed();
+    return lease == null || lease.nextCheck.hasPassed();
   }
 
-  private Lease look(LeaseTimeToLiveResponse there, @Nullable Lease before) {
+  private Lease checked(LeaseTimeToLiveResponse there, @Nullable Lease before) {
     Duration left = Duration.ofSeconds(there.getTTL());
     Duration leftAtMost = left.plus(ROUNDING);
     Deadline afterRenewal = clock.after(Duration.ofSeconds(there.getGrantedTTL()));
-    Deadline nextLook = clock.after(leftAtMost.dividedBy(2));
+    Deadline nextCheck = clock.after(leftAtMost.dividedBy(2));
     if (before == null) {
-      return new Lease(clock.after(leftAtMost), afterRenewal, nextLook);
+      return new Lease(clock.after(leftAtMost), afterRenewal, nextCheck);
     }
     if (left.compareTo(before.firstEnd.remaining().plus(ROUNDING)) > 0 && loggedRenewal.passes()) {
       log.atWarn()
@@ -131,7 +131,7 @@ final class FencedLeases {
               "a client still renews leases at the fenced source, so they are kept. Stop the source");
     }
     boolean endsEarly = before.endHere.remaining().compareTo(leftAtMost) < 0;
-    return new Lease(before.firstEnd, endsEarly ? afterRenewal : before.endHere, nextLook);
+    return new Lease(before.firstEnd, endsEarly ? afterRenewal : before.endHere, nextCheck);
   }
 
   private void renew(List<Long> ids) throws InterruptedException {

@@ -1,20 +1,18 @@
 package dev.rowan.follow.takeover;
 
-import com.google.protobuf.ByteString;
-import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.follow.copy.LocalCopy;
 import dev.rowan.follow.copy.Timing;
 import dev.rowan.follow.source.Calls;
 import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
 import dev.rowan.follow.source.SourceLost;
+import dev.rowan.follow.takeover.SourceFingerprint.Identity;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.support.Throttle;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,16 +21,11 @@ import org.slf4j.LoggerFactory;
  * rowan-follow-former}.
  *
  * <p>The fence is raised again if it was lifted, as a maintenance job does after a defragmentation.
- * {@link FencedLeases} covers the renewals, which the fence doesn't stop.
- *
- * <p>etcd derives its cluster ID from its flags, so a new cluster at the same address has the same
- * one. The keys at the switch's revision tell them apart, and the new one is left alone.
+ * {@link FencedLeases} covers the renewals, which the fence doesn't stop. A new cluster at the same
+ * address is left alone, see {@link SourceFingerprint}.
  */
 public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
-
-  /** Stands in for the source's fingerprint once another cluster has taken its place. */
-  private static final ByteString REPLACED = ByteString.copyFromUtf8("replaced");
 
   /**
    * A source that is silent for this many comparisons is no longer asked at each poll: ten minutes.
@@ -47,7 +40,7 @@ public final class FormerSource {
   private long takeovers;
   private long answeredNanos;
 
-  /** Whether the last look has found the source, with its fence. */
+  /** Whether the last check found the source, with its fence. */
   private boolean wasFenced;
 
   private volatile boolean changed;
@@ -61,7 +54,7 @@ public final class FormerSource {
     answeredNanos = timing.clock().nanoTime();
   }
 
-  /** Whether the source was writable, or had later writes, at the last look. Any thread. */
+  /** Whether the source was writable, or had later writes, at the last check. Any thread. */
   public boolean hasChanged() {
     return changed;
   }
@@ -74,14 +67,16 @@ public final class FormerSource {
       leases.forget();
       changed = false;
     }
-    if (!FollowRows.owns(ownership) || REPLACED.equals(fingerprint(ownership))) {
+    var fingerprint = new SourceFingerprint(copy, ownership);
+    if (!FollowRows.owns(ownership) || fingerprint.isReplaced()) {
       changed = false;
       return timing.compare();
     }
+    fingerprint.deleteOthers();
     Member member = null;
     try {
       member = source.candidate(ownership, timing.answerMax());
-      guard(member, ownership);
+      guard(member, fingerprint);
       boolean more = wasFenced && ownership.getFence() != 0 && leases.keep(member);
       answeredNanos = timing.clock().nanoTime();
       return more ? Duration.ZERO : timing.poll();
@@ -106,14 +101,18 @@ public final class FormerSource {
   }
 
   /** A forced switch has no fence. If it was a mistake, a fence would stop the live cluster. */
-  private void guard(Member member, Ownership ownership) throws InterruptedException {
+  private void guard(Member member, SourceFingerprint fingerprint) throws InterruptedException {
+    Ownership ownership = fingerprint.ownership();
     boolean fences = ownership.getFence() != 0;
     boolean writable = !member.isFenced();
-    if (fences && (writable || fingerprint(ownership) == null)) {
-      fences = isSource(member, ownership);
-    }
-    if (REPLACED.equals(fingerprint(ownership))) {
-      return;
+    if (fences && (writable || !fingerprint.isStored())) {
+      Identity identity = fingerprint.identify(member);
+      if (identity == Identity.OTHER) {
+        wasFenced = false;
+        return;
+      }
+      // In doubt, a fence could stop another application's cluster.
+      fences = identity == Identity.SOURCE || (identity == Identity.COMPACTED && wasFenced);
     }
     if (writable && fences && Calls.await(copy.confirmed()).equals(ownership)) {
       member.fence(AlarmAction.ACTIVATE, ownership.getFence());
@@ -135,53 +134,5 @@ public final class FormerSource {
           .addKeyValue("takenRevision", ownership.getTakenRevision())
           .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
     }
-  }
-
-  /** Stores the source's fingerprint before a switch ends. Blocks. */
-  static void noteFingerprint(LocalCopy copy, Member member, Ownership own)
-      throws InterruptedException {
-    copy.note(fingerprintId(own), member.fingerprint(own.getTakenRevision()));
-  }
-
-  private static ByteString fingerprintId(Ownership ownership) {
-    return ByteString.copyFromUtf8("former/" + ownership.getFence());
-  }
-
-  private @Nullable ByteString fingerprint(Ownership ownership) {
-    return copy.store.replica().rows().get(fingerprintId(ownership));
-  }
-
-  /** Compares a member with the fingerprint that the switch has stored. */
-  private boolean isSource(Member member, Ownership ownership) throws InterruptedException {
-    ByteString known = fingerprint(ownership);
-    if (known == null
-        && member.alarms().stream()
-            .noneMatch(alarm -> alarm.getMemberID() == ownership.getFence())) {
-      // An earlier version has switched, and only the fence could show that this is the source.
-      return false;
-    }
-    ByteString seen;
-    try {
-      seen = member.fingerprint(ownership.getTakenRevision());
-    } catch (StatusRuntimeException e) {
-      if (Member.is(e, EtcdError.COMPACTED)) {
-        // Nothing is left to compare. In doubt, a fence could stop another application's cluster.
-        return wasFenced;
-      }
-      if (!Member.is(e, EtcdError.FUTURE_REVISION)) {
-        throw e;
-      }
-      seen = REPLACED;
-    }
-    boolean same = !seen.equals(REPLACED) && (known == null || known.equals(seen));
-    if (known == null || !same) {
-      copy.note(fingerprintId(ownership), same ? seen : REPLACED);
-    }
-    if (!same) {
-      log.atWarn()
-          .addKeyValue("url", member)
-          .log("another cluster has the former source's address, and is not fenced");
-    }
-    return same;
   }
 }

@@ -251,7 +251,7 @@ public final class Switch {
             .setTakeovers(switching.getTakeovers() + 1)
             .setTakenRevision(last.revision())
             .build();
-    FormerSource.noteFingerprint(copy, member, own);
+    new SourceFingerprint(copy, own).store(member);
     // Leases without keys count too: kube-apiserver reuses a lease for a minute.
     return new Command.MoveOwnership(switching, own, new SourceLeases(copy, member).fetch());
   }
