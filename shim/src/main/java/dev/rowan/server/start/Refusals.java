@@ -262,10 +262,15 @@ final class Refusals {
         member.members().stream()
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
             .collect(Collectors.joining(","));
-    return "run%s: rowan restore %s %s --name %s --initial-cluster %s%s"
+    // The members of etcd have different files, and so would the stores that are restored from
+    // them.
+    boolean alone = member.members().size() == 1;
+    return "%srun: rowan restore %s %s --name %s --initial-cluster %s%s"
         .formatted(
-            member.members().size() == 1 ? "" : " (all members from one copy of this directory)",
-            source,
+            alone
+                ? ""
+                : "copy the directory of ONE stopped etcd member to COPY on every machine, and ",
+            alone ? source : source.replace(quoted(etcd.directory()), "COPY"),
             target(importTarget()),
             member.name(),
             members,

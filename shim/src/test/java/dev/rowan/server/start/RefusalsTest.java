@@ -218,6 +218,15 @@ class RefusalsTest {
   }
 
   @Test
+  void commandForOneOfSeveralMembersDoesNotNameItsOwnDirectoryAsTheSource() throws Exception {
+    Fixtures.etcd(data, 1);
+    String cluster = "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2381";
+
+    assertThat(refusal(single(data, "--name=a", cluster)))
+        .contains("ONE stopped etcd member", "run: rowan restore COPY --data-dir " + data);
+  }
+
+  @Test
   void memberNextToKinesFileServesItAfterTheCommand() throws Exception {
     Fixtures.kine(kine, 1);
     List<String> member = member("http://127.0.0.1:" + Ports.free());
