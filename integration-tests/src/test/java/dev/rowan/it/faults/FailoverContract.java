@@ -242,6 +242,29 @@ abstract class FailoverContract {
   }
 
   @Test
+  void abandonedServerIsNotUsedAfterABumpOnTheFormerPrimary() throws Exception {
+    try (Server first = Rowan.over(database.endpoint())) {
+      put(first, "before");
+      database.awaitReplication();
+      database.failOver();
+      put(first, "abandoned");
+    }
+    database.standby().kill();
+    database.primary().startAgain();
+    assertThat(Rowan.command(List.of("bump", "--endpoint=" + database.endpoint())).awaitExit())
+        .isZero();
+
+    database.standby().startAgain();
+    if (database.standby() instanceof MariaDbServer restarted) {
+      restarted.execute("SET GLOBAL read_only=0");
+    }
+
+    try (Server later = Rowan.over(database.endpoint())) {
+      assertThat(keys(later)).containsExactly("before");
+    }
+  }
+
+  @Test
   void storeThatVanishesIsNotReplacedByAnEmptyOne() throws Exception {
     try (Server server = Rowan.over(database.endpoint())) {
       long last = put(server, "lost");

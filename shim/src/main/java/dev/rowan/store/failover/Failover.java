@@ -42,6 +42,12 @@ public final class Failover {
   /** Keys that the log line about lost writes names. */
   private static final int LOGGED_KEYS = 20;
 
+  /**
+   * Epochs that {@link #bump} skips. The server that the operator has chosen must outrank those
+   * that were abandoned, whose later epochs it doesn't know.
+   */
+  private static final long BUMPED_EPOCHS = 1_000_000;
+
   private final RewindableLog log;
   private final FailoverConfig config;
   private final Peers peers;
@@ -138,7 +144,8 @@ public final class Failover {
       throw new IllegalArgumentException(
           "--by is too large: revisions go up to " + RowId.REVISION_MAX);
     }
-    long number = Math.max(rows.epochNumber(), recorded == null ? 0 : recorded.epoch()) + 1;
+    long number =
+        Math.max(rows.epochNumber(), recorded == null ? 0 : recorded.epoch()) + BUMPED_EPOCHS;
     Epoch epoch = log instanceof FailoverLog ? new Epoch(number, state.primary().timeline()) : null;
     return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch);
   }
