@@ -724,19 +724,19 @@ class FollowerTest {
   }
 
   @Test
-  void restartAgainstARestoredSourceWithAnEqualRevisionServesNoLostWrite() throws Exception {
+  void restoredSourceWithAnEqualRevisionGetsNoReadServedFromTheCopy() throws Exception {
     loseAWriteAtTheSource(source());
     Files.delete(folder.resolve("source/rowan.db-served"));
     source().put("a", "other");
-    Running first = follower();
-    first.failure.join();
-    first.stop();
-
-    Running restarted = follower();
-
     var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-    assertThatThrownBy(() -> restarted.kv().withDeadlineAfter(2, TimeUnit.SECONDS).range(read))
-        .hasMessageContaining("DEADLINE_EXCEEDED");
+
+    for (int start = 0; start < 2; start++) {
+      Running follower = follower();
+
+      assertThatThrownBy(() -> follower.kv().withDeadlineAfter(2, TimeUnit.SECONDS).range(read))
+          .hasMessageContaining("DEADLINE_EXCEEDED");
+      follower.stop();
+    }
   }
 
   @Test

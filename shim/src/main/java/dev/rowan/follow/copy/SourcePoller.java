@@ -1,11 +1,15 @@
 package dev.rowan.follow.copy;
 
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.follow.source.Calls;
 import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
 import dev.rowan.follow.source.SourceLost;
 import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.model.FollowRows;
@@ -50,6 +54,7 @@ public final class SourcePoller {
   /** How long the last question took, with or without an answer. */
   private long tookNanos;
 
+  private Deadline renewalsCheck;
   private long takeovers;
   private @Nullable Member announced;
   private volatile boolean leaderless;
@@ -62,6 +67,7 @@ public final class SourcePoller {
     this.timing = timing;
     this.home = home;
     this.loop = loop;
+    renewalsCheck = timing.clock().after(timing.poll());
   }
 
   /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
@@ -206,12 +212,37 @@ public final class SourcePoller {
     }
     copy.divergence.check(position.compactRevision());
     compactRevision = position.compactRevision();
+    if (member != announced) {
+      checkNewestChange(member.within(atMost), known);
+    }
     lag.answered(position.revision());
     source.verified(member, ownership);
+    if (renewalsCheck.hasPassed()) {
+      renewalsCheck = timing.clock().after(timing.poll());
+      member.within(atMost).checkRenewals();
+    }
     if (member != announced) {
       announced = member;
       log.atInfo().addKeyValue("url", member).log("following a member of the source");
     }
     return position;
+  }
+
+  /** A restored source may have reached the copy's revision again, with other writes. */
+  private void checkNewestChange(Member member, long revision) {
+    List<@Nullable LogRow> rows;
+    try {
+      rows = copy.store.log().rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
+    } catch (LogException e) {
+      log.atDebug().setCause(e).log("only the watch compares the newest revision");
+      return;
+    }
+    // Nested transactions can change a key twice, so the watch compares a revision with more rows.
+    LogRow change = rows.getLast() == null ? rows.getFirst() : null;
+    if (change != null && !member.had(change)) {
+      throw SourceLost.diverged(
+          "the source's events don't continue the copy: %s has another revision %d"
+              .formatted(member, revision));
+    }
   }
 }

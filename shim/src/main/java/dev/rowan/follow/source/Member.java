@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
@@ -39,6 +40,7 @@ import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.Ownership;
@@ -91,6 +93,9 @@ public final class Member implements AutoCloseable {
   public static final int LEASES_AT_ONCE = 200;
 
   private static final int FINGERPRINT_KEYS = 100;
+
+  /** A larger value might not arrive in time over a slow link. */
+  private static final int COMPARED_BYTES_MAX = 64 << 10;
 
   public final LiveEtcd etcd;
   private final long clusterId;
@@ -212,6 +217,30 @@ public final class Member implements AutoCloseable {
     return checked(soon(KVGrpc::newBlockingStub).range(request).getHeader());
   }
 
+  /** Whether the source had this change of a key. True if it was compacted meanwhile. */
+  public boolean had(LogRow change) {
+    boolean withValue = change.value().size() <= COMPARED_BYTES_MAX;
+    var request =
+        RangeRequest.newBuilder()
+            .setKey(change.key())
+            .setRevision(change.revision())
+            .setKeysOnly(!withValue);
+    List<KeyValue> found;
+    try {
+      found = soon(KVGrpc::newBlockingStub).range(request.build()).getKvsList();
+    } catch (StatusRuntimeException e) {
+      if (is(e, EtcdError.COMPACTED)) {
+        return true;
+      }
+      throw e;
+    }
+    if (change.deleted() || found.isEmpty()) {
+      return change.deleted() == found.isEmpty();
+    }
+    return found.getFirst().getModRevision() == change.revision()
+        && (!withValue || found.getFirst().getValue().equals(change.value()));
+  }
+
   /** A hash of the first keys at a revision, and of the revisions that changed them. */
   public ByteString fingerprint(long revision) {
     var first =
@@ -231,10 +260,22 @@ public final class Member implements AutoCloseable {
 
   /** Tests whether the member serves the source. Doesn't block, and fails as a call would. */
   CompletableFuture<?> probe() {
+    return readAsync(false).thenApply(response -> checked(response.getHeader()));
+  }
+
+  /** Replaces the connections for renewals that don't answer in time. Doesn't block. */
+  public void checkRenewals() {
+    renewals.checkConnections(
+        connection -> new Member(connection, clusterId, answerMax, renewals).readAsync(true));
+  }
+
+  private CompletableFuture<RangeResponse> readAsync(boolean serializable) {
     var answer = new CompletableFuture<RangeResponse>();
     soon(KVGrpc::newStub)
-        .range(noKeys().build(), Replies.of(answer::complete, answer::completeExceptionally));
-    return answer.thenApply(response -> checked(response.getHeader()));
+        .range(
+            noKeys().setSerializable(serializable).build(),
+            Replies.of(answer::complete, answer::completeExceptionally));
+    return answer;
   }
 
   /** Lists the source's members that have started; none if this is a gRPC proxy, or no etcd. */

@@ -5,7 +5,13 @@ import io.grpc.Status;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The connections that carry renewals to one member. A server may limit the streams of each
@@ -13,14 +19,17 @@ import java.util.function.Supplier;
  * thread.
  */
 final class RenewalConnections implements AutoCloseable {
-  /** The smallest limit that HTTP/2 recommends. */
-  static final int STREAMS_MAX = 100;
+  private static final Logger log = LoggerFactory.getLogger(RenewalConnections.class);
+
+  /** The smallest limit that HTTP/2 recommends, less one stream for {@link #check}. */
+  static final int STREAMS_MAX = 99;
 
   private final Supplier<LiveEtcd> connect;
 
   /** The open streams of each connection. Guarded by this. */
   private final Map<LiveEtcd, Integer> streams = new LinkedHashMap<>();
 
+  private final Set<LiveEtcd> probed = ConcurrentHashMap.newKeySet();
   private boolean closed;
 
   /**
@@ -46,17 +55,54 @@ final class RenewalConnections implements AutoCloseable {
   }
 
   synchronized void release(LiveEtcd connection) {
-    streams.merge(connection, -1, Integer::sum);
+    streams.computeIfPresent(connection, (_, open) -> open - 1);
+  }
+
+  /**
+   * Probes each connection, and closes those that don't answer, so that their renewals are sent
+   * again. Behind a load balancer or a firewall, one connection can fail while the others work.
+   */
+  void check(Function<LiveEtcd, CompletableFuture<?>> probe) {
+    for (LiveEtcd connection : open()) {
+      if (probed.add(connection)) {
+        var _ =
+            probe
+                .apply(connection)
+                .whenComplete((_, failure) -> {
+                  Status.Code code =
+                      failure == null ? Status.Code.OK : Status.fromThrowable(failure).getCode();
+                  if (code == Status.Code.DEADLINE_EXCEEDED || code == Status.Code.UNAVAILABLE) {
+                    drop(connection);
+                  }
+                  probed.remove(connection);
+                });
+      }
+    }
+  }
+
+  private void drop(LiveEtcd connection) {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      streams.remove(connection);
+    }
+    log.atInfo()
+        .addKeyValue("url", connection)
+        .log("replacing a connection for renewals that has failed");
+    connection.close();
+  }
+
+  private synchronized List<LiveEtcd> open() {
+    return List.copyOf(streams.keySet());
   }
 
   /** Ends all streams. */
   @Override
   public void close() {
-    List<LiveEtcd> open;
     synchronized (this) {
       closed = true;
-      open = List.copyOf(streams.keySet());
     }
-    open.forEach(LiveEtcd::close);
+    open().forEach(LiveEtcd::close);
   }
 }

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,11 @@ final class Renewals {
 
   Renewals(Supplier<LiveEtcd> connect) {
     connections = new RenewalConnections(connect);
+  }
+
+  /** See {@link RenewalConnections#check}. */
+  void checkConnections(Function<LiveEtcd, CompletableFuture<?>> probe) {
+    connections.check(probe);
   }
 
   /** Notes that the member is no proxy. */

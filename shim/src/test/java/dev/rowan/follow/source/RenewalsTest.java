@@ -12,6 +12,7 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Context;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -23,6 +24,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Renewals at a member that holds up a stream at an expired lease, as etcd does. */
 class RenewalsTest {
@@ -130,6 +133,22 @@ class RenewalsTest {
       }
 
       assertThat(connections).hasValue(2);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DEADLINE_EXCEEDED, 2", "UNAVAILABLE, 2", "PERMISSION_DENIED, 1"})
+  void connectionIsReplacedIfItsProbeGetsNoAnswer(Status.Code result, int connected) {
+    try (var stalled = Context.ROOT.withCancellation();
+        var other = Context.ROOT.withCancellation()) {
+      var waiting = renew(stalled, EXPIRED);
+
+      renewals.checkConnections(
+          _ -> CompletableFuture.failedFuture(result.toStatus().asRuntimeException()));
+
+      assertThat(renew(other, 1).join().getID()).isOne();
+      assertThat(connections).hasValue(connected);
+      await().until(() -> waiting.isCompletedExceptionally() == (connected == 2));
     }
   }
 }
