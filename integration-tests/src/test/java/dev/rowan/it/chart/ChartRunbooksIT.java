@@ -2,6 +2,7 @@ package dev.rowan.it.chart;
 
 import static com.google.common.collect.MoreCollectors.onlyElement;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -104,7 +105,14 @@ final class ChartRunbooksIT {
   }
 
   private void run(String line) throws IOException {
-    if (line.startsWith("etcdctl ")) {
+    if (line.equals("etcdctl member promote ID")) {
+      await()
+          .ignoreExceptions()
+          .untilAsserted(() -> {
+            listed = shell("etcdctl member list", folder);
+            shell(line.replace("ID", id("rowan-1")), folder);
+          });
+    } else if (line.startsWith("etcdctl ")) {
       listed = shell(line.endsWith(" ID") ? line.replace("ID", id("rowan-1")) : line, folder);
     } else if (line.startsWith("helm upgrade rowan charts/rowan --reset-then-reuse-values ")) {
       SET.matcher(line).results().forEach(set -> values.add(set.group(1)));
@@ -183,6 +191,6 @@ final class ChartRunbooksIT {
     }
     assertThat(shell("etcdctl member list", folder).lines())
         .hasSize(3)
-        .allMatch(line -> line.contains(", started, rowan-"));
+        .allMatch(line -> line.contains(", started, rowan-") && line.endsWith("false"));
   }
 }

@@ -28,7 +28,7 @@ final class Operator {
   private static final Pattern PLACE = Pattern.compile("^On ([^:]+):");
   private static final Pattern INSTRUCTION =
       Pattern.compile(
-          "(?<wait>Wait for )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
+          "(?<wait>Wait for |Repeat )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
               + "|(?<file>[Ww]rite the file)|(?<printed>set the printed variables)");
 
   private final Runbooks runbooks;
@@ -108,7 +108,7 @@ final class Operator {
       } else if (each.group("printed") != null) {
         printed.lines().filter(line -> line.startsWith("ETCD_")).forEach(machine::set);
       } else if (each.group("wait") != null) {
-        await().ignoreExceptions().untilAsserted(() -> shell(each.group("code")));
+        await().ignoreExceptions().untilAsserted(() -> execute(each.group("code"), machine));
       } else {
         execute(each.group("code"), machine);
       }
