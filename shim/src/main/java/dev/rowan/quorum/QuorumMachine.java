@@ -439,4 +439,8 @@ final class QuorumMachine implements RaftStateMachine {
       lock.unlock();
     }
   }
+
+  MemberFile file() {
+    return file;
+  }
 }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.dialects.Batches;
-import dev.rowan.dialects.Head;
 import dev.rowan.harness.Folders;
 import dev.rowan.harness.Suite;
-import dev.rowan.proto.rowanpb.Member;
-import dev.rowan.proto.rowanpb.MemberAnswer;
-import dev.rowan.proto.rowanpb.MemberChange;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.MemberAddRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.quorum.QuorumConfig.Start;
-import dev.rowan.quorum.SimulatedMember.Serving;
+import dev.rowan.store.commit.SmallStore;
+import io.grpc.Channel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
@@ -44,9 +45,8 @@ final class MemberFilesTest {
 
   @AfterEach
   void stopAll() throws Exception {
-    crash(members);
     for (SimulatedMember member : members) {
-      member.proxy.close();
+      member.close();
     }
   }
 
@@ -62,7 +62,7 @@ final class MemberFilesTest {
     grow();
     write(20);
     first.crash();
-    Head newest = write(1);
+    long newest = write(1);
     crash(members);
     Folders.copy(folder.resolve("members"), folder.resolve("whole"));
 
@@ -79,7 +79,7 @@ final class MemberFilesTest {
     return cases.stream();
   }
 
-  private DynamicTest damaged(String how, Path name, Damage damage, Head newest) {
+  private DynamicTest damaged(String how, Path name, Damage damage, long newest) {
     return DynamicTest.dynamicTest(
         how + " " + name.getFileName(),
         () -> {
@@ -91,16 +91,15 @@ final class MemberFilesTest {
         });
   }
 
-  private void recoversOrRefuses(SimulatedMember member, Head newest) {
+  private void recoversOrRefuses(SimulatedMember member, long newest) {
     try (Runbooks logged = new Runbooks()) {
       start(Start.JOIN, List.of(member));
-      until(() ->
-          !member.runs() || member.serving() != null || logged.lastEntry(member.firstId) != null);
+      until(() -> !member.runs() || member.serving() != null || logged.report(member.id) != null);
     }
     assertThat(member.serving()).as("serves alone").isNull();
     if (member.runs()) {
       start(Start.JOIN, members);
-      until(() -> serving(member).log().head().equals(newest));
+      until(() -> log(member).head().revision() == newest);
     } else {
       assertThat(member.failure())
           .isInstanceOf(StartException.class)
@@ -120,8 +119,8 @@ final class MemberFilesTest {
     SimulatedMember member = members.getFirst();
     Folders.copy(member.folder, folder.resolve("old"));
     start(Start.NEW, members);
-    Head newest = write(1);
-    until(() -> serving(member).log().head().equals(newest));
+    long newest = write(1);
+    until(() -> log(member).head().revision() == newest);
     crash(members);
 
     for (Path name : files(member.folder)) {
@@ -146,8 +145,8 @@ final class MemberFilesTest {
     SimulatedMember survivor = members.getFirst();
     List<SimulatedMember> others = members.subList(1, 3);
     start(Start.NEW, members);
-    Head kept = write(2);
-    until(() -> serving(survivor).log().head().equals(kept));
+    long kept = write(2);
+    until(() -> log(survivor).head().revision() == kept);
     crash(members);
     others.forEach(member -> Folders.delete(member.folder));
     for (int elections = 0; elections < 6; elections++) {
@@ -163,56 +162,53 @@ final class MemberFilesTest {
         .hasMessageContainingAll("store differs", "A restart doesn't help");
     crash(others);
     start(Start.FORCE_NEW, List.of(survivor));
-    until(() -> serving(survivor).log().head().equals(kept));
+    until(() -> log(survivor).head().revision() == kept);
   }
 
   private SimulatedMember create() throws IOException {
-    members.add(
-        new SimulatedMember("m" + members.size(), folder.resolve("members"), "files", true));
+    members.add(new SimulatedMember("m" + members.size(), folder.resolve("members"), List.of()));
     return members.getLast();
   }
 
   private void grow() throws Exception {
     SimulatedMember added = create();
-    Member member = Member.newBuilder().setId(added.firstId).addPeerUrls(added.url()).build();
-    MemberChange add = MemberChange.newBuilder().setToken(added.firstId).setAdd(member).build();
-    until(() ->
-        MemberAnswer.parseFrom(leader().members().decide(add.toByteString()).get()).hasMembers());
+    var add = MemberAddRequest.newBuilder().addPeerURLs(added.url()).build();
+    until(() -> ClusterGrpc.newBlockingStub(leader()).memberAdd(add).hasMember());
     start(Start.JOIN, List.of(added));
-    until(() -> serving(added).log().member().voters().size() == members.size());
+    until(() -> log(added).member().voters().size() == members.size());
   }
 
   private void start(Start how, List<SimulatedMember> some) {
-    List<QuorumConfig.Member> cluster = members.stream().map(SimulatedMember::listed).toList();
-    some.forEach(member -> member.start(how, cluster));
+    some.forEach(member -> member.start(how, members));
   }
 
-  private static void crash(List<SimulatedMember> some) throws InterruptedException {
+  private static void crash(List<SimulatedMember> some) {
     for (SimulatedMember member : some) {
       member.crash();
     }
   }
 
-  private Head write(int count) {
-    Head[] newest = new Head[1];
+  /** Returns the newest revision. */
+  private long write(int count) {
+    PutRequest put = SmallStore.request("key", "v".repeat(300)).build();
+    var newest = new AtomicLong();
     for (int i = 0; i < count; i++) {
       until(() -> {
-        QuorumLog log = leader().log();
-        Batches batches = new Batches(log.head());
-        log.append(batches.next(batches.put("key", "v".repeat(300))));
-        newest[0] = batches.head();
+        newest.set(KVGrpc.newBlockingStub(leader()).put(put).getHeader().getRevision());
         return true;
       });
     }
-    return newest[0];
+    return newest.get();
   }
 
-  private Serving leader() {
-    return serving(members.stream().filter(SimulatedMember::leads).findFirst().orElseThrow());
+  private Channel leader() {
+    SimulatedMember leader =
+        members.stream().filter(SimulatedMember::leads).findFirst().orElseThrow();
+    return Objects.requireNonNull(leader.serving()).channel();
   }
 
-  private static Serving serving(SimulatedMember member) {
-    return Objects.requireNonNull(member.serving());
+  private static QuorumLog log(SimulatedMember member) {
+    return Objects.requireNonNull(member.log());
   }
 
   private static List<Path> files(Path root) throws IOException {

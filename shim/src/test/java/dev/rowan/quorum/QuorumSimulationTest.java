@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Folders;
 import dev.rowan.harness.Seed;
+import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,33 +15,41 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drawn histories keep the promises of {@link SimulatedQuorum}. */
 @Suite.Ci
 @Suite.Seeds
 final class QuorumSimulationTest {
 
-  private static final int HISTORIES = Integer.getInteger("rowan.quorum.histories", 8);
+  private static final int HISTORIES = Integer.getInteger("rowan.quorum.histories", 8) / 2;
 
   /** Histories mostly wait, so several run at a time. */
   private static final int AT_A_TIME = Integer.getInteger("rowan.quorum.parallel", 4);
 
   @TempDir Path folder;
 
-  @Test
+  /** Half of the histories run on disks that fill, which only root can mount. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void noHistoryBreaksAPromise() throws InterruptedException {
-    long first = Seed.get();
+  void noHistoryBreaksAPromise(boolean fillsDisks) throws InterruptedException {
+    // While one thread initializes the logging, the others would get a substitute.
+    new Runbooks().close();
+    if (fillsDisks) {
+      SmallDisk.mount(1).close();
+    }
+    long first = Seed.get() + (fillsDisks ? HISTORIES : 0);
     List<Future<Integer>> histories = new ArrayList<>();
     List<String> broken = new ArrayList<>();
     int runbooks = 0;
     try (ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME)) {
       for (int i = 0; i < HISTORIES; i++) {
         long seed = first + i;
-        histories.add(threads.submit(() -> run(seed)));
+        histories.add(threads.submit(() -> run(seed, fillsDisks)));
       }
       for (Future<Integer> history : histories) {
         try {
@@ -56,9 +66,9 @@ final class QuorumSimulationTest {
     assertThat(broken).isEmpty();
   }
 
-  private int run(long seed) throws Exception {
+  private int run(long seed, boolean fillsDisks) throws Exception {
     Path own = folder.resolve("history-" + seed);
-    int runbooks = SimulatedQuorum.run(seed, own);
+    int runbooks = SimulatedQuorum.run(seed, Files.createDirectory(own), fillsDisks);
     Folders.delete(own);
     return runbooks;
   }

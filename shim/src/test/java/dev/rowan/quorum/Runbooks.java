@@ -3,10 +3,14 @@ package dev.rowan.quorum;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import com.google.common.collect.Sets;
 import dev.rowan.raft.LogPosition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +18,14 @@ import org.slf4j.LoggerFactory;
 final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
   private final Logger logger = (Logger) LoggerFactory.getLogger("dev.rowan.raft");
-  private final Map<Long, LogPosition> lastEntries = new ConcurrentHashMap<>();
+  private final Map<Long, Report> reports = new ConcurrentHashMap<>();
+
+  /** What a member without a leader has logged. */
+  record Report(long memberId, LogPosition last, Set<Long> otherVoters) {
+    boolean agreesWith(Set<Long> voters) {
+      return otherVoters.equals(Sets.difference(voters, Set.of(memberId)));
+    }
+  }
 
   Runbooks() {
     start();
@@ -26,16 +37,23 @@ final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseabl
     if (line.getMessage().contains("docs/quorum.md#a-majority-runs-without-a-leader")) {
       Map<String, String> values = new HashMap<>();
       line.getKeyValuePairs().forEach(pair -> values.put(pair.key, String.valueOf(pair.value)));
-      lastEntries.put(
-          Long.parseUnsignedLong(values.get("memberId"), 16),
+      long id = Long.parseUnsignedLong(values.get("memberId"), 16);
+      var last =
           new LogPosition(
-              Long.parseLong(values.get("lastTerm")), Long.parseLong(values.get("lastIndex"))));
+              Long.parseLong(values.get("lastTerm")), Long.parseLong(values.get("lastIndex")));
+      Set<Long> voters =
+          Pattern.compile("\\w+")
+              .matcher(values.get("otherVoters"))
+              .results()
+              .map(each -> Long.parseUnsignedLong(each.group(), 16))
+              .collect(Collectors.toSet());
+      reports.put(id, new Report(id, last, voters));
     }
   }
 
-  /** The last entry that a member has named; null if it has logged no such line. */
-  @Nullable LogPosition lastEntry(long memberId) {
-    return lastEntries.get(memberId);
+  /** Null if the member has logged no such line. */
+  @Nullable Report report(long memberId) {
+    return reports.get(memberId);
   }
 
   @Override

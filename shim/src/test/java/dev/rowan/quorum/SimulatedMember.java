@@ -1,26 +1,28 @@
 package dev.rowan.quorum;
 
-import dev.rowan.base.etcd.StartException;
-import dev.rowan.dialects.LogException;
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.TcpProxy;
-import dev.rowan.quorum.members.MemberIds;
-import dev.rowan.quorum.members.QuorumMembers;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.server.LocalMember;
+import dev.rowan.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A whole member in this JVM, without the client port. The others reach it through a proxy. */
-final class SimulatedMember {
+/** A machine with a {@link LocalMember}, which the other members reach through a proxy. */
+final class SimulatedMember implements AutoCloseable {
 
   private static final RaftConfig.Timing TIMING =
       new RaftConfig.Timing(Duration.ofMillis(30), Duration.ofMillis(200), Duration.ofMillis(800));
@@ -31,93 +33,89 @@ final class SimulatedMember {
 
   final String name;
   final TcpProxy proxy;
-
-  /** The id of a first member. A member that joins gets another. */
-  final long firstId;
-
   final Path folder;
-  private final boolean strict;
+  private final List<String> flags;
   private final InetSocketAddress listen = Ports.freeAddress();
+
+  /** As far as the history knows it. An added member gets another one. */
+  volatile long id;
 
   private @Nullable Thread process;
   private CompletableFuture<Void> stop = new CompletableFuture<>();
-  private volatile @Nullable Serving serving;
+  private volatile @Nullable LocalMember serving;
   private volatile @Nullable Throwable failure;
   private volatile boolean joined;
 
-  /** A member that has found a leader since its start. */
-  record Serving(QuorumLog log, QuorumMembers members) {}
-
   /**
-   * @param strict --strict-reconfig-check
+   * @param flags those that all members have
    */
-  SimulatedMember(String name, Path parent, String token, boolean strict) throws IOException {
-    this.strict = strict;
+  SimulatedMember(String name, Path parent, List<String> flags) throws IOException {
     this.name = name;
+    this.flags = flags;
     folder = parent.resolve(name);
     proxy = new TcpProxy(listen);
-    firstId = MemberIds.first(List.of(url()), token);
   }
 
   String url() {
     return MemberGroup.place(proxy.address());
   }
 
-  QuorumConfig.Member listed() {
-    return new QuorumConfig.Member(firstId, name, List.of(PeerUrl.parse(url())));
-  }
-
   /** Starts the member unless it runs, and returns at once. */
-  void start(QuorumConfig.Start how, List<QuorumConfig.Member> cluster) {
+  void start(QuorumConfig.Start how, List<SimulatedMember> cluster) {
     if (runs()) {
       return;
     }
-    QuorumConfig config =
-        new QuorumConfig(
-            name,
-            cluster,
-            how,
-            List.of(PeerUrl.parse(MemberGroup.place(listen))),
-            folder.resolve(QuorumConfig.FOLDER),
-            TIMING,
-            LIMITS,
-            strict,
-            2,
-            null);
+    List<String> all = new ArrayList<>(flags);
+    all.addAll(
+        List.of(
+            "--name=" + name,
+            "--data-dir=" + folder,
+            "--heartbeat-interval=" + TIMING.heartbeat().toMillis(),
+            "--election-timeout=" + TIMING.election().toMillis(),
+            "--listen-peer-urls=" + MemberGroup.place(listen),
+            cluster.stream()
+                .map(each -> each.name + "=" + each.url())
+                .collect(Collectors.joining(",", "--initial-cluster=", "")),
+            switch (how) {
+              case NEW -> "--initial-cluster-state=new";
+              case JOIN -> "--initial-cluster-state=existing";
+              case FORCE_NEW -> "--force-new-cluster";
+            }));
     CompletableFuture<Void> asked = new CompletableFuture<>();
     stop = asked;
     failure = null;
-    process = Thread.ofPlatform().name(name).start(() -> run(config, asked));
+    process = Thread.ofPlatform().name(name).start(() -> run(all, asked));
   }
 
-  private void run(QuorumConfig config, CompletableFuture<Void> asked) {
+  private void run(List<String> all, CompletableFuture<Void> asked) {
     try {
-      serve(Quorum.open(config, folder.resolve("rowan.db"), asked), asked);
-    } catch (StartException | LogException | RuntimeException e) {
-      if (!asked.isDone()) {
-        failure = e;
+      ServerConfig config = ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
+      QuorumConfig quorum = quick(Objects.requireNonNull(config.quorum()));
+      try (var member = new LocalMember(config, quorum, asked, why -> end(asked, why))) {
+        id = member.store().identity().memberId();
+        joined = true;
+        serving = member;
+        asked.join();
+        serving = null;
       }
+    } catch (Exception e) {
+      end(asked, e);
     }
   }
 
-  private void serve(Quorum quorum, CompletableFuture<Void> asked) {
-    var timer = new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
-    try {
-      quorum.whenEnded(
-          () -> end(asked, new IllegalStateException("it was removed")), e -> end(asked, e));
-      QuorumMembers members =
-          quorum.members(() -> List.of("http://" + name + ":2379"), TIMING.proposal(), timer);
-      members.start((period, task) -> {
-        var _ = timer.scheduleWithFixedDelay(task, 0, period.toMillis(), TimeUnit.MILLISECONDS);
-      });
-      joined = true;
-      serving = new Serving(quorum.log(), members);
-      asked.join();
-    } finally {
-      serving = null;
-      timer.shutdownNow();
-      quorum.log().close();
-    }
+  /** No flag sets the size of the log's files, or a proposal's timeout. */
+  private static QuorumConfig quick(QuorumConfig given) {
+    return new QuorumConfig(
+        given.name(),
+        given.members(),
+        given.start(),
+        given.listen(),
+        given.folder(),
+        TIMING,
+        LIMITS,
+        given.strictReconfig(),
+        given.learnersMax(),
+        null);
   }
 
   private void end(CompletableFuture<Void> asked, Throwable why) {
@@ -128,10 +126,10 @@ final class SimulatedMember {
   }
 
   /** Ends the member without a hand-over. */
-  void crash() throws InterruptedException {
+  void crash() {
     stop.complete(null);
     if (process != null) {
-      process.join();
+      Uninterruptibles.joinUninterruptibly(process);
     }
   }
 
@@ -144,13 +142,19 @@ final class SimulatedMember {
     return joined;
   }
 
-  @Nullable Serving serving() {
+  /** Null unless the member has found a leader since its start. */
+  @Nullable LocalMember serving() {
     return serving;
   }
 
+  @Nullable QuorumLog log() {
+    LocalMember now = serving;
+    return now == null ? null : (QuorumLog) now.store().log();
+  }
+
   boolean leads() {
-    Serving now = serving;
-    return now != null && now.log.member().status().leader();
+    QuorumLog log = log();
+    return log != null && log.member().status().leader();
   }
 
   /** Why the member ended by itself; null if it didn't. */
@@ -160,12 +164,19 @@ final class SimulatedMember {
 
   /** The member's state, for the report of a broken promise. */
   String state() {
-    Serving now = serving;
+    LocalMember now = serving;
     if (now == null) {
-      return name + (runs() ? " starts" : " is down: " + failure);
+      return "%s %x%s".formatted(name, id, runs() ? " starts" : " is down: " + failure);
     }
-    RaftMember member = now.log.member();
-    return name + " " + member.status() + " " + member.peers();
+    RaftMember member = ((QuorumLog) now.store().log()).member();
+    return "%s %x %s %s %s"
+        .formatted(name, id, member.status(), member.peers(), now.failingBackupTasks());
+  }
+
+  @Override
+  public void close() throws IOException {
+    crash();
+    proxy.close();
   }
 
   @Override

@@ -3,19 +3,28 @@ package dev.rowan.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rowan.dialects.Batches;
-import dev.rowan.dialects.Head;
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveImage;
+import dev.rowan.backup.archive.ArchiveKeys;
+import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.bucket.BucketConfig;
+import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
+import dev.rowan.harness.SmallDisk;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
+import dev.rowan.proto.etcdserverpb.MemberAddRequest;
+import dev.rowan.proto.etcdserverpb.MemberAddResponse;
+import dev.rowan.proto.etcdserverpb.MemberPromoteRequest;
+import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
 import dev.rowan.proto.rowanpb.Member;
-import dev.rowan.proto.rowanpb.MemberAnswer;
-import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.QuorumConfig.Start;
-import dev.rowan.quorum.SimulatedMember.Serving;
 import dev.rowan.raft.LogPosition;
+import dev.rowan.server.LocalMember;
+import io.grpc.Status;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +41,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,13 +50,17 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One drawn history of a quorum, with an operator and a client. It checks these promises:
+ * One drawn history of whole members, with an operator, a supervisor and a {@link QuorumClient}.
+ * Half of the histories have a backup. These promises are checked:
  *
  * <ol>
  *   <li>Every read has every acknowledged write. Only a forced recovery may lose writes, and only
  *       those that its survivor never showed.
- *   <li>No member ends by itself, unless it was removed.
- *   <li>A running majority has a leader, or logs the runbook. That runbook loses nothing.
+ *   <li>A lease expires, but not before its time.
+ *   <li>No member exits by itself, unless it was removed or its disk was full.
+ *   <li>A healthy majority takes writes, also while another member's disk is stalled or full. The
+ *       only exceptions are those of docs/compatibility.md, and their runbook loses nothing.
+ *   <li>The archive gets every acknowledged write.
  * </ol>
  *
  * <p>The seed draws the steps. Threads and sockets are real, so a seed may take another course.
@@ -54,18 +69,30 @@ final class SimulatedQuorum {
 
   private static final int STEPS = 14;
   private static final int MEMBERS_MAX = 5;
+  private static final int DISK_MEGABYTES = 512;
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-  /** Answers that leave open whether a change was made. */
-  private static final Set<String> UNKNOWN = Set.of("TIMED_OUT", "INTERNAL");
+  /** Errors that prove that a change of the members was not made. */
+  private static final Set<String> REFUSALS =
+      Stream.of(
+              EtcdError.UNHEALTHY,
+              EtcdError.TOO_FEW_MEMBERS,
+              EtcdError.TOO_MANY_LEARNERS,
+              EtcdError.LEARNER_NOT_READY)
+          .map(EtcdError::text)
+          .collect(Collectors.toSet());
 
-  private final long seed;
   private final Random random;
   private final Path folder;
+  private final List<String> flags = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
+  private final QuorumClient client = new QuorumClient();
 
-  /** Every member that ever existed, with its id. */
-  private final Map<SimulatedMember, Long> ids = new LinkedHashMap<>();
+  /** Every member that ever existed. */
+  private final List<SimulatedMember> all = new ArrayList<>();
+
+  /** The members' own disks; null if they have none that could be filled. */
+  private final @Nullable Map<SimulatedMember, SmallDisk> disks;
 
   /** The members as the operator knows them. True for a voter. */
   private Map<SimulatedMember, Boolean> members = new LinkedHashMap<>();
@@ -76,22 +103,28 @@ final class SimulatedQuorum {
   /** Members that a forced recovery gave up. Their answers promise nothing. */
   private final Set<SimulatedMember> lost = new HashSet<>();
 
-  private final List<LogRow> acknowledged = new ArrayList<>();
-
-  /** The newest revision that each member has shown. */
-  private final Map<SimulatedMember, Long> shown = new HashMap<>();
+  /** Null without a backup, or once lost members have run: they may have taken the archive. */
+  private @Nullable Path archive;
 
   private int runbooks;
 
-  private SimulatedQuorum(long seed, Path folder) {
-    this.seed = seed;
+  private SimulatedQuorum(long seed, Path folder, boolean fillsDisks) throws IOException {
     this.folder = folder;
     random = new Random(new Random(seed).nextLong());
+    disks = fillsDisks ? new HashMap<>() : null;
+    flags.add("--initial-cluster-token=history-" + seed);
+    flags.add("--max-learners=2");
+    // Without the check, a voter can miss a change, and only the runbook helps.
+    flags.add("--strict-reconfig-check=" + (random.nextInt(4) != 0));
+    if (random.nextBoolean()) {
+      archive = Files.createDirectories(folder.resolve("archive"));
+      flags.addAll(List.of("--backup-url=" + archive.toUri(), "--backup-interval=200ms"));
+    }
   }
 
   /** Runs a history, and returns how often it needed the runbook. */
-  static int run(long seed, Path folder) throws Exception {
-    SimulatedQuorum quorum = new SimulatedQuorum(seed, folder);
+  static int run(long seed, Path folder, boolean fillsDisks) throws Exception {
+    SimulatedQuorum quorum = new SimulatedQuorum(seed, folder, fillsDisks);
     try {
       quorum.run();
       return quorum.runbooks;
@@ -101,35 +134,38 @@ final class SimulatedQuorum {
       throw new AssertionError(
           "history %d: %s%n%s%n%s".formatted(seed, quorum.steps, e, states), e);
     } finally {
-      for (SimulatedMember member : quorum.ids.keySet()) {
-        member.crash();
-        member.proxy.close();
+      for (SimulatedMember member : quorum.all) {
+        member.close();
+      }
+      if (quorum.disks != null) {
+        quorum.disks.values().forEach(SmallDisk::close);
       }
     }
   }
 
   private void run() throws Exception {
     for (int count = random.nextInt(4) == 0 ? 1 : 3; count > 0; count--) {
-      SimulatedMember member = create();
-      ids.put(member, member.firstId);
-      members.put(member, true);
+      members.put(create(), true);
     }
     members.keySet().forEach(member -> member.start(Start.NEW, cluster(member)));
-    settle(members.keySet());
+    failDisk();
     for (int i = 0; i < STEPS; i++) {
+      client.holdLock(any(known(), member -> member.serving() != null));
       step();
       checkNoneEnded();
     }
     settle(majority());
     settle(known());
+    until("a lease that nobody renews expires", () -> client.readsNoEvent(leader(known())));
+    awaitArchive();
   }
 
   private void step() throws Exception {
-    switch (random.nextInt(17)) {
+    switch (random.nextInt(20)) {
       case 0, 1 -> writes();
-      case 2 -> read(any(ids.keySet(), member -> !lost.contains(member)));
+      case 2 -> client.read(any(all, member -> !lost.contains(member)));
       case 3, 4 -> crash(any(known(), SimulatedMember::runs));
-      case 5 -> start(any(ids.keySet(), member -> !member.runs()));
+      case 5 -> start(any(all, member -> !member.runs()));
       case 6 -> cut(any(known(), SimulatedMember::runs));
       case 7 -> moveLeader();
       case 8, 9 -> add();
@@ -137,14 +173,22 @@ final class SimulatedQuorum {
       case 12 -> remove();
       case 13 -> recoverOrReturn();
       case 14 -> replaceWhileOneIsDown();
+      case 15 -> failDisk();
+      case 16 -> killUnderSupervisor();
+      case 17 -> client.writeEvent(leader(known()));
       default -> settle(majority());
     }
   }
 
   private SimulatedMember create() throws IOException {
-    // Without the check, a voter can miss a change, and only the runbook helps.
-    boolean strict = seed % 4 != 0;
-    return new SimulatedMember("m" + (ids.size() + 1), folder, "history-" + seed, strict);
+    SmallDisk disk = disks == null ? null : SmallDisk.mount(DISK_MEGABYTES);
+    var member =
+        new SimulatedMember("m" + (all.size() + 1), disk == null ? folder : disk.folder(), flags);
+    all.add(member);
+    if (disks != null) {
+      disks.put(member, disk);
+    }
+    return member;
   }
 
   private List<SimulatedMember> known() {
@@ -152,11 +196,8 @@ final class SimulatedQuorum {
   }
 
   /** The value of a member's --initial-cluster. */
-  private List<QuorumConfig.Member> cluster(SimulatedMember self) {
-    return Stream.concat(members.keySet().stream(), Stream.of(self))
-        .distinct()
-        .map(SimulatedMember::listed)
-        .toList();
+  private List<SimulatedMember> cluster(SimulatedMember self) {
+    return Stream.concat(members.keySet().stream(), Stream.of(self)).distinct().toList();
   }
 
   /** Always takes one draw, so that later draws depend on the seed alone. */
@@ -174,14 +215,76 @@ final class SimulatedQuorum {
   private void start(@Nullable SimulatedMember member) {
     if (member != null) {
       steps.add("start " + member);
+      archive = lost.contains(member) ? null : archive;
       member.start(Start.JOIN, cluster(member));
     }
   }
 
-  private void crash(@Nullable SimulatedMember member) throws InterruptedException {
+  private void crash(@Nullable SimulatedMember member) {
     if (member != null && member.runs()) {
       steps.add("crash " + member);
       member.crash();
+    }
+  }
+
+  private void killUnderSupervisor() {
+    SimulatedMember member = any(known(), SimulatedMember::runs);
+    crash(member);
+    start(member);
+  }
+
+  /** The disk of one voter, mostly the leader's, stalls or fills. The others must go on. */
+  private void failDisk() throws Exception {
+    boolean ofLeader = random.nextInt(3) > 0;
+    boolean fills = random.nextBoolean();
+    StalledDisk.Part part = StalledDisk.Part.values()[random.nextInt(3)];
+    settle(known());
+    SimulatedMember victim =
+        any(members.keySet(), member -> members.get(member) && member.leads() == ofLeader);
+    QuorumLog log = victim == null ? null : victim.log();
+    List<SimulatedMember> healthy =
+        members.keySet().stream().filter(member -> member != victim).toList();
+    if (log == null
+        || !isMajority(healthy, members)
+        || !soon(Duration.ofSeconds(3), this::allVote)) {
+      return;
+    }
+    SmallDisk disk = fills && disks != null ? disks.get(victim) : null;
+    if (disk == null) {
+      steps.add("stall " + part + " of " + victim);
+      client.write(victim);
+      try (var _ = new StalledDisk(log, part)) {
+        // During a pause after a write, the sequencer's upkeep is the first to wait for the disk.
+        var _ = soon(Duration.ofMillis(300), () -> false);
+        writeDespiteDisk(healthy, () -> {});
+      }
+    } else {
+      steps.add("fill the disk of " + victim);
+      disk.shrinkToFit();
+      writeDespiteDisk(healthy, () -> victim.start(Start.JOIN, cluster(victim)));
+      disk.resize(DISK_MEGABYTES);
+      victim.crash();
+      start(victim);
+    }
+  }
+
+  /** Whether all members have the same voters as the operator's list. */
+  private boolean allVote() {
+    return members.keySet().stream()
+        .map(SimulatedMember::log)
+        .allMatch(log -> log != null && log.member().voters().equals(voters(members)));
+  }
+
+  private void writeDespiteDisk(List<SimulatedMember> healthy, Runnable supervisor) {
+    SimulatedMember voter = healthy.stream().filter(members::get).findFirst().orElseThrow();
+    for (int i = 0; i < 20; i++) {
+      until(
+          "a healthy majority takes writes",
+          () -> {
+            supervisor.run();
+            client.holdLock(voter);
+            return client.write(voter);
+          });
     }
   }
 
@@ -190,10 +293,10 @@ final class SimulatedQuorum {
     boolean both = random.nextBoolean();
     if (member != null) {
       steps.add((both ? "isolate " : "cut the way to ") + member);
-      for (SimulatedMember other : ids.keySet()) {
-        member.proxy.cut(ids.get(other));
+      for (SimulatedMember other : all) {
+        member.proxy.cut(other.id);
         if (both) {
-          other.proxy.cut(ids.get(member));
+          other.proxy.cut(member.id);
         }
       }
     }
@@ -202,72 +305,46 @@ final class SimulatedQuorum {
   private void moveLeader() {
     SimulatedMember leader = leader(known());
     SimulatedMember next = any(known(), member -> member.serving() != null && !member.leads());
-    Serving serving = leader == null ? null : leader.serving();
-    if (serving != null && next != null) {
+    QuorumLog log = leader == null ? null : leader.log();
+    if (log != null && next != null) {
       steps.add("move the leader to " + next);
-      CompletableFuture<Void> moved = serving.log().member().transferLeadership(ids.get(next));
+      CompletableFuture<Void> moved = log.member().transferLeadership(next.id);
       until("the transfer ends", () -> moved.isDone() || !leader.runs());
     }
   }
 
   private void writes() {
     int count = 1 + random.nextInt(16);
+    SimulatedMember member = any(known(), each -> each.serving() != null);
     int done = 0;
-    while (done < count && write(leader(known()))) {
+    while (done < count && client.write(member)) {
       done++;
     }
-    steps.add("write " + done + " of " + count);
+    steps.add("write %d of %d at %s".formatted(done, count, member));
   }
 
-  /** Returns whether the write was acknowledged. */
-  private boolean write(@Nullable SimulatedMember member) {
-    Serving serving = member == null ? null : member.serving();
-    if (serving == null) {
-      return false;
+  private void awaitArchive() {
+    Path location = archive;
+    if (location != null) {
+      until(
+          "the archive gets every acknowledged write",
+          () -> archivedKeys(location).containsAll(client.acknowledged()));
     }
-    Batches batches = new Batches(serving.log().machine().head());
-    LogRow row = batches.put(member + "/" + steps.size(), "v".repeat(300));
-    try {
-      serving.log().append(batches.next(row));
-    } catch (LogException | IllegalStateException e) {
-      return false;
-    }
-    if (!lost.contains(member)) {
-      assertThat(row.revision()).as("a write's revision").isGreaterThan(newestRevision());
-      acknowledged.add(row);
-      shown.put(member, row.revision());
-    }
-    return true;
   }
 
-  private long newestRevision() {
-    return acknowledged.isEmpty() ? 1 : acknowledged.getLast().revision();
-  }
-
-  /** Reads all acknowledged writes, and returns whether the member answered. */
-  private boolean read(@Nullable SimulatedMember member) {
-    Found found = found(member);
-    if (found != null) {
-      assertThat(found.head.revision())
-          .as("the revision that %s reads", member)
-          .isGreaterThanOrEqualTo(newestRevision());
-      assertThat(found.rows).as("acknowledged writes at %s", member).isEqualTo(acknowledged);
-      shown.put(member, found.head.revision());
-    }
-    return found != null;
-  }
-
-  private record Found(Head head, @Nullable List<@Nullable LogRow> rows) {}
-
-  private @Nullable Found found(@Nullable SimulatedMember member) {
-    Serving serving = member == null ? null : member.serving();
-    long[] rows = acknowledged.stream().mapToLong(LogRow::id).toArray();
-    try {
-      return serving == null
-          ? null
-          : new Found(serving.log().head(), serving.log().rows(rows, Long.MAX_VALUE));
-    } catch (LogException | IllegalStateException e) {
-      return null;
+  private Set<String> archivedKeys(Path location) throws LogException {
+    Set<String> keys = new HashSet<>();
+    try (Archive opened =
+        new ArchiveConfig(new BucketConfig.Folder(location), ArchiveKeys.NONE).open()) {
+      Chain chain = Chain.find(opened, null);
+      if (chain != null) {
+        try (ArchiveImage image = ArchiveImage.download(opened, chain, folder, Progress.IGNORED)) {
+          image.rows(row -> keys.add(row.key().toStringUtf8()), Progress.IGNORED);
+        }
+      }
+      return keys;
+    } catch (IOException e) {
+      return Set.of();
     }
   }
 
@@ -287,16 +364,10 @@ final class SimulatedQuorum {
       return;
     }
     SimulatedMember added = create();
-    ids.put(added, random.nextLong() | 1);
-    Member member =
-        Member.newBuilder()
-            .setId(ids.get(added))
-            .addPeerUrls(added.url())
-            .setLearner(learner)
-            .build();
+    var request = MemberAddRequest.newBuilder().addPeerURLs(added.url()).setIsLearner(learner);
     change(
         (learner ? "add learner " : "add ") + added,
-        MemberChange.newBuilder().setAdd(member).setLearnersMax(2),
+        stub -> stub.memberAdd(request.build()),
         added,
         !learner);
     if (members.containsKey(added)) {
@@ -309,14 +380,15 @@ final class SimulatedQuorum {
   private void promote() throws Exception {
     SimulatedMember learner = any(members.keySet(), member -> !members.get(member));
     if (learner != null) {
-      MemberChange.Builder change = MemberChange.newBuilder().setPromote(ids.get(learner));
-      change("promote " + learner, change, learner, true);
+      var request = MemberPromoteRequest.newBuilder().setID(learner.id).build();
+      change("promote " + learner, stub -> stub.memberPromote(request), learner, true);
     }
   }
 
   private void remove() throws Exception {
     SimulatedMember gone = Objects.requireNonNull(any(members.keySet(), member -> true));
-    change("remove " + gone, MemberChange.newBuilder().setRemove(ids.get(gone)), gone, null);
+    var request = MemberRemoveRequest.newBuilder().setID(gone.id).build();
+    change("remove " + gone, stub -> stub.memberRemove(request), gone, null);
     if (random.nextBoolean() && !known().contains(gone)) {
       crash(gone);
     }
@@ -326,32 +398,32 @@ final class SimulatedQuorum {
    * @param votes whether the member votes after the change; null if it is no member then
    */
   private void change(
-      String step, MemberChange.Builder change, SimulatedMember changed, @Nullable Boolean votes)
+      String step,
+      Function<ClusterGrpc.ClusterFutureStub, Future<?>> change,
+      SimulatedMember changed,
+      @Nullable Boolean votes)
       throws Exception {
     SimulatedMember leader = leader(known());
-    Serving serving = leader == null ? null : leader.serving();
+    LocalMember serving = leader == null ? null : leader.serving();
     if (serving == null || !perhaps.equals(members)) {
       return;
     }
     steps.add(step);
     perhaps = new LinkedHashMap<>(members);
     perhaps.compute(changed, (member, before) -> votes);
-    CompletableFuture<ByteString> answer =
-        serving.members().decide(change.setToken(random.nextLong() | 1).build().toByteString());
+    Future<?> answer = change.apply(ClusterGrpc.newFutureStub(serving.channel()));
     disturbAfter(leader, 1 + random.nextInt(6), answer::isDone);
     until("the change is answered", () -> answer.isDone() || !leader.runs());
-    if (answer.state() == CompletableFuture.State.SUCCESS) {
-      answered(answer.resultNow());
-    }
-  }
-
-  private void answered(ByteString bytes) throws InvalidProtocolBufferException {
-    MemberAnswer answer = MemberAnswer.parseFrom(bytes);
-    steps.add(answer.hasMembers() ? "done" : answer.getRefusal());
-    if (answer.hasMembers()) {
+    if (answer.state() == Future.State.SUCCESS) {
+      steps.add("done");
       members = perhaps;
-    } else if (!UNKNOWN.contains(answer.getRefusal())) {
-      perhaps = members;
+      if (answer.resultNow() instanceof MemberAddResponse response) {
+        changed.id = response.getMember().getID();
+      }
+    } else if (answer.state() == Future.State.FAILED) {
+      String error = String.valueOf(Status.fromThrowable(answer.exceptionNow()).getDescription());
+      steps.add(error);
+      perhaps = REFUSALS.contains(error) ? members : perhaps;
     }
   }
 
@@ -360,12 +432,12 @@ final class SimulatedQuorum {
       throws Exception {
     SimulatedMember victim = any(known(), member -> true);
     boolean crashes = random.nextBoolean();
-    Serving serving = leader == null ? null : leader.serving();
-    if (serving == null) {
+    QuorumLog log = leader == null ? null : leader.log();
+    if (log == null) {
       return;
     }
-    long wanted = serving.log().member().status().lastIndex() + entries;
-    Callable<Boolean> grown = () -> serving.log().member().status().lastIndex() >= wanted;
+    long wanted = log.member().status().lastIndex() + entries;
+    Callable<Boolean> grown = () -> log.member().status().lastIndex() >= wanted;
     if (soon(Duration.ofSeconds(1), () -> grown.call() || over.call()) && grown.call()) {
       steps.add("after " + entries + " entries");
       if (crashes) {
@@ -410,40 +482,43 @@ final class SimulatedQuorum {
       var _ = soon(Duration.ofSeconds(1), () -> leader(known()) != null);
       moveLeader();
     }
-    acknowledged.removeIf(row -> row.revision() > shown.getOrDefault(survivor, 0L));
+    client.continueWith(survivor);
     assertThat(force(survivor)).as("%s continues: %s", survivor, survivor.failure()).isTrue();
     writes();
   }
 
   /** Returns false if the member refuses to continue alone. */
   private boolean force(SimulatedMember survivor) throws Exception {
-    for (SimulatedMember member : ids.keySet()) {
+    for (SimulatedMember member : all) {
       crash(member);
     }
     steps.add("force " + survivor);
     survivor.start(Start.FORCE_NEW, cluster(survivor));
-    until("the survivor serves", () -> read(survivor) || !survivor.runs());
+    until("the survivor serves", () -> client.read(survivor) || !survivor.runs());
     if (!survivor.runs()) {
       return false;
     }
-    lost.addAll(ids.keySet());
+    lost.addAll(all);
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     perhaps = members;
+    // The flag that lets the survivor continue the archive lasts only for this start.
+    until("the survivor takes a write", () -> client.write(survivor));
+    awaitArchive();
     return true;
   }
 
   /** The lost members boot with their old data, and write if they elect a leader. */
   private void lostMembersReturn() throws Exception {
-    List<SimulatedMember> returning = ids.keySet().stream().filter(lost::contains).toList();
+    List<SimulatedMember> returning = all.stream().filter(lost::contains).toList();
     SimulatedMember survivor = any(known(), SimulatedMember::runs);
     if (random.nextBoolean()) {
       crash(survivor);
     }
-    ids.keySet().forEach(member -> member.proxy.join());
+    all.forEach(member -> member.proxy.join());
     returning.stream().filter(SimulatedMember::joined).forEach(this::start);
     var _ = soon(Duration.ofSeconds(1), () -> leader(returning) != null);
-    for (int left = random.nextInt(24); left > 0 && write(leader(returning)); ) {
+    for (int left = random.nextInt(24); left > 0 && client.writeUnchecked(leader(returning)); ) {
       left--;
     }
     start(survivor);
@@ -474,15 +549,15 @@ final class SimulatedQuorum {
   /** Mends all links and starts these members. They must serve, if need be by the runbook. */
   private void settle(Collection<SimulatedMember> up) throws Exception {
     steps.add("settle " + up);
-    ids.keySet().forEach(member -> member.proxy.join());
+    all.forEach(member -> member.proxy.join());
     try (Runbooks logged = new Runbooks()) {
       until(
-          "a running majority has a leader or logs the runbook",
+          "a running majority takes writes, unless its members disagree about the voters",
           () -> {
             keepRunning(up);
-            return write(leader(up)) || allName(logged, up);
+            return client.write(leader(up)) || needsRunbook(logged, up);
           });
-      if (allName(logged, up) && !write(leader(up))) {
+      if (needsRunbook(logged, up) && !client.write(leader(up))) {
         followRunbook(logged, up);
       }
     }
@@ -493,7 +568,7 @@ final class SimulatedQuorum {
             member + " serves",
             () -> {
               keepRunning(List.of(member));
-              return read(member);
+              return client.read(member);
             });
       }
     }
@@ -506,11 +581,29 @@ final class SimulatedQuorum {
         .forEach(member -> member.start(Start.JOIN, cluster(member)));
   }
 
-  private boolean allName(Runbooks logged, Collection<SimulatedMember> up) {
-    List<SimulatedMember> waiting =
-        up.stream().filter(member -> member.joined() && member.runs()).toList();
-    return !waiting.isEmpty()
-        && waiting.stream().allMatch(member -> logged.lastEntry(ids.get(member)) != null);
+  /**
+   * Whether all members have logged the runbook, for the documented reason: one of them has missed
+   * a change of the voters, or that change is incomplete.
+   */
+  private boolean needsRunbook(Runbooks logged, Collection<SimulatedMember> up) {
+    List<Runbooks.Report> reports =
+        up.stream()
+            .filter(member -> member.joined() && member.runs())
+            .map(member -> logged.report(member.id))
+            .toList();
+    if (reports.isEmpty() || reports.contains(null)) {
+      return false;
+    }
+    return Stream.of(members, perhaps)
+        .map(SimulatedQuorum::voters)
+        .anyMatch(listed -> reports.stream().anyMatch(report -> !report.agreesWith(listed)));
+  }
+
+  private static Set<Long> voters(Map<SimulatedMember, Boolean> list) {
+    return list.keySet().stream()
+        .filter(list::get)
+        .map(member -> member.id)
+        .collect(Collectors.toSet());
   }
 
   /** Continues with the member that has the newest entry, or with the next if that refuses. */
@@ -519,10 +612,10 @@ final class SimulatedQuorum {
     runbooks++;
     List<SimulatedMember> newestFirst =
         up.stream()
-            .filter(member -> logged.lastEntry(ids.get(member)) != null)
+            .filter(member -> logged.report(member.id) != null)
             .sorted(
                 Comparator.comparing(
-                    member -> logged.lastEntry(ids.get(member)),
+                    member -> logged.report(member.id).last(),
                     Comparator.comparingLong(LogPosition::term)
                         .thenComparingLong(LogPosition::index)
                         .reversed()))
@@ -538,15 +631,19 @@ final class SimulatedQuorum {
   /** Finds out whether the last change was made. Returns false if no leader answers. */
   private boolean learnMembers() {
     SimulatedMember leader = leader(known());
-    Serving serving = leader == null ? null : leader.serving();
-    if (serving == null || !read(leader)) {
+    QuorumLog log = leader == null ? null : leader.log();
+    if (log == null || !client.read(leader)) {
       return false;
     }
     Map<SimulatedMember, Boolean> listed = new LinkedHashMap<>();
-    ids.forEach((member, id) ->
-        serving.log().machine().members().members().stream()
-            .filter(one -> one.getId() == id)
-            .forEach(one -> listed.put(member, !one.getLearner())));
+    for (SimulatedMember member : all) {
+      for (Member one : log.machine().members().members()) {
+        if (one.getPeerUrlsList().contains(member.url())) {
+          member.id = one.getId();
+          listed.put(member, !one.getLearner());
+        }
+      }
+    }
     assertThat(listed).as("the members").isIn(members, perhaps);
     members = listed;
     perhaps = listed;

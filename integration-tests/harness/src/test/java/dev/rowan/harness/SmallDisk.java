@@ -1,7 +1,10 @@
 package dev.rowan.harness;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -55,6 +58,24 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Makes the disk full at once, however large it is. */
+  public void shrinkToFit() {
+    await()
+        .until(() -> {
+          FileStore store = Files.getFileStore(folder);
+          // The kernel refuses if a file has grown meanwhile.
+          return remount(Math.max(1, store.getTotalSpace() - store.getUnallocatedSpace()));
+        });
+  }
+
+  public void resize(int megabytes) {
+    await().until(() -> remount((long) megabytes << 20));
+  }
+
+  private boolean remount(long bytes) throws IOException {
+    return !Exec.run("mount", "-o", "remount,size=" + bytes, folder.toString()).failed();
   }
 
   /** Deletes the ballast file. */

@@ -143,6 +143,7 @@ final class BackupPromises {
     BackedUpStores.Content.of(server.store.log())
         .keys()
         .forEach((key, row) -> keys.put(key, row.value().toStringUtf8()));
+    keys.remove(SimulatedServer.LEASED);
     return keys;
   }
 
@@ -227,6 +228,7 @@ final class BackupPromises {
                     (_, _) -> row.deleted() ? null : row.value().toStringUtf8()),
             Progress.IGNORED);
       }
+      keys.remove(SimulatedServer.LEASED);
       return new Result(keys, archive.unfinished());
     } catch (IOException e) {
       return new Result(null, String.valueOf(e.getMessage()));

@@ -38,6 +38,7 @@ final class SimulatedBackup {
 
   private final Random random;
   private final Path folder;
+  private final boolean leases;
   private final World world = new World();
   private final BackupPromises promises;
   private final List<String> steps = new ArrayList<>();
@@ -54,6 +55,7 @@ final class SimulatedBackup {
   private SimulatedBackup(long seed, Path folder) {
     this.random = new Random(new Random(seed).nextLong());
     this.folder = folder;
+    leases = seed % 2 == 0;
     promises = new BackupPromises(world, folder);
   }
 
@@ -156,9 +158,11 @@ final class SimulatedBackup {
   /** Lets clients write while some intervals pass. */
   private void work() throws Exception {
     for (int left = 1 + random.nextInt(6); left > 0; left--) {
-      switch (random.nextInt(6)) {
+      switch (random.nextInt(leases ? 8 : 6)) {
         case 0, 1 -> tick();
         case 2 -> main().compact();
+        case 6 -> main().putLeased();
+        case 7 -> main().expireLeases();
         default -> write();
       }
     }
@@ -256,6 +260,10 @@ final class SimulatedBackup {
   /** An empty server starts with the same flags. */
   private void startClone() throws Exception {
     steps.add("start a clone");
+    if (leases) {
+      main().putLeased();
+      settle();
+    }
     Endpoint.Sqlite disk = newDisk();
     Restoring restoring = SimulatedServer.restoring(world, disk);
     int ending = random.nextInt(3);
@@ -279,6 +287,9 @@ final class SimulatedBackup {
       main().link.refused = _ -> true;
       for (int i = 0; i < 6; i++) {
         attempt(disk, restoring);
+        if (leases && other != null && random.nextBoolean()) {
+          other.expireLeases();
+        }
         tick();
       }
       main().link.repair();

@@ -12,6 +12,7 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.Store;
@@ -28,11 +29,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A store with its backup, in a {@link SimulatedBackup}. A shared store has two instances. */
 final class SimulatedServer {
 
   static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  /** The key that has a lease, like kube-apiserver's. It isn't part of the checked states. */
+  static final String LEASED = "leased";
+
+  private static final Duration LEASE_TTL = Duration.ofHours(1);
 
   /** What all servers of a history have in common. Not thread-safe. */
   static final class World {
@@ -43,6 +50,7 @@ final class SimulatedServer {
     Duration retention = Duration.ofDays(2);
     boolean shared;
     int boots;
+    long leases;
 
     Instant now() {
       return Instant.parse("2026-01-01T00:00:00Z").plusMillis(millis).plus(clockError);
@@ -74,11 +82,16 @@ final class SimulatedServer {
   private final List<Archiver> instances = new ArrayList<>();
   private int leader;
 
+  /** Added to the store's clock, so that leases expire only when a history draws that. */
+  private final AtomicLong skippedNanos = new AtomicLong();
+
   SimulatedServer(World world, Endpoint.Sqlite disk) throws LogException {
     this.world = world;
     this.disk = disk;
-    store =
-        Store.open(disk.open(true), StoreConfig.DEFAULTS, Host.of(MemoryBudget.ofHeap(), _ -> {}));
+    Host host =
+        Host.of(MemoryBudget.ofHeap(), _ -> {})
+            .withClock(() -> System.nanoTime() + skippedNanos.get());
+    store = Store.open(disk.open(true), StoreConfig.DEFAULTS, host);
     link = new FaultyBucket(world.bucket);
     for (int i = 0; i < (world.shared ? 2 : 1); i++) {
       instances.add(instance(i));
@@ -156,6 +169,24 @@ final class SimulatedServer {
 
   void put(String key, String value) {
     run(new Command.Put(SmallStore.request(key, value).build()));
+  }
+
+  void putLeased() {
+    long lease = ++world.leases;
+    run(
+        new Command.LeaseGrant(
+            LeaseGrantRequest.newBuilder().setID(lease).setTTL(LEASE_TTL.toSeconds()).build()));
+    run(new Command.Put(SmallStore.request(LEASED, "").setLease(lease).build()));
+  }
+
+  /** The store deletes the leased key by itself. */
+  void expireLeases() {
+    // The first check starts the time of the leases that the store has read from its file.
+    for (int i = 0; i < 2; i++) {
+      run(new Command.ExpireLeases(Integer.MAX_VALUE, Duration.ZERO));
+      skippedNanos.addAndGet(LEASE_TTL.multipliedBy(2).toNanos());
+    }
+    run(new Command.ExpireLeases(Integer.MAX_VALUE, Duration.ZERO));
   }
 
   void compact() {

@@ -1,0 +1,53 @@
+package dev.rowan.quorum;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.rowan.dialects.sqlite.MemberFile;
+import dev.rowan.raft.RaftMeasures;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+
+/** Blocks a running member's access to its store file, to its Raft log, or to both. */
+final class StalledDisk implements RaftMeasures.Observer, AutoCloseable {
+  enum Part {
+    FILE,
+    LOG,
+    BOTH
+  }
+
+  private final CountDownLatch released = new CountDownLatch(1);
+
+  StalledDisk(QuorumLog log, Part part) {
+    if (part != Part.FILE) {
+      log.member().measures().setObserver(this);
+    }
+    if (part != Part.LOG) {
+      var held = new CompletableFuture<Void>();
+      Thread.ofPlatform().start(() -> hold(log.machine().file(), held));
+      held.join();
+    }
+  }
+
+  /** Each change of the file takes its monitor, as it does while it waits for the disk. */
+  private void hold(MemberFile file, CompletableFuture<Void> held) {
+    synchronized (file) {
+      held.complete(null);
+      Uninterruptibles.awaitUninterruptibly(released);
+    }
+  }
+
+  @Override
+  public void synced(long nanos) {
+    Uninterruptibles.awaitUninterruptibly(released);
+  }
+
+  @Override
+  public void answered(long peerId, long nanos) {}
+
+  @Override
+  public void received(long nanos, long syncNanos) {}
+
+  @Override
+  public void close() {
+    released.countDown();
+  }
+}
