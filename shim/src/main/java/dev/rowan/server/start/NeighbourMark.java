@@ -1,6 +1,7 @@
 package dev.rowan.server.start;
 
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;
 import dev.rowan.server.start.Finding.RowanStore;
@@ -35,17 +36,13 @@ final class NeighbourMark {
 
   private NeighbourMark() {}
 
-  /**
-   * Returns the newest puts by {@link #name}; null if this store has no mark. A store that was
-   * never served has none, although a restored quorum may have the id of its predecessor.
-   */
+  /** Returns the newest puts by {@link #name}; null if this store has no mark. */
   static @Nullable Map<String, Long> read(Endpoint store, RowanStore found) {
     String content = content(store);
     String first = content == null ? "" : content.lines().findFirst().orElse("");
     if (content == null
         || !(first.equals(ANY_STORE)
-            || (found.wasServed()
-                && first.equals(Long.toHexString(found.summary().clusterId()))))) {
+            || first.equals(Long.toHexString(found.summary().clusterId())))) {
       return null;
     }
     Map<String, Long> neighbours = new HashMap<>();
@@ -115,7 +112,12 @@ final class NeighbourMark {
     }
   }
 
+  /**
+   * A restored quorum may have the cluster id of its predecessor. So a member keeps its mark with
+   * its log, which a restore never reuses.
+   */
   private static Path of(Path store) {
-    return Path.of(store + "-neighbours");
+    Path log = store.resolveSibling(QuorumConfig.FOLDER);
+    return Files.isDirectory(log) ? log.resolve("neighbours") : Path.of(store + "-neighbours");
   }
 }

@@ -284,10 +284,11 @@ final class Planner {
     if (flags.role() == Role.JOINING_MEMBER) {
       return new StartEmpty(target, "the member gets its data from the quorum");
     }
-    // kine's table in the store's own file can only be a backup that was put there.
+    // Clients' data in kine's table in the store's own file can only be a backup that was put
+    // there.
     if (survey.vanished() != null
         && !flags.beginEmpty()
-        && (inFile == null || inFile.revision() == 0)) {
+        && (inFile == null || !inFile.hasClientData())) {
       return new Vanished(survey.vanished(), otherData());
     }
     List<Finding> data = flags.beginEmpty() ? List.of() : otherData();

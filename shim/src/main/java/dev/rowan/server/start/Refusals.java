@@ -49,8 +49,10 @@ final class Refusals {
   private final Survey survey;
   private final StartFlags flags;
   private final @Nullable QuorumConfig member;
+  private final boolean backsUp;
 
-  Refusals(Survey survey, StartFlags flags, @Nullable QuorumConfig member) {
+  Refusals(Survey survey, StartFlags flags, @Nullable QuorumConfig member, boolean backsUp) {
+    this.backsUp = backsUp;
     this.survey = survey;
     this.flags = flags;
     this.member = member;
@@ -183,7 +185,8 @@ final class Refusals {
     if (data instanceof KineData kine && kine.location().equals(store.location())) {
       Path moved = unusedDirectory(file).resolve(file.getFileName());
       return "run: %s && rowan import --from kine:sqlite://%s %s"
-          .formatted(setAside(store), quoted(moved), target(file));
+              .formatted(setAside(store), quoted(moved), target(file))
+          + withNewArchive();
     }
     String everyMember = member == null ? "" : "on every member, ";
     boolean automatic =
@@ -192,14 +195,20 @@ final class Refusals {
     String next =
         automatic || !(data instanceof Foreign foreign) ? "start Rowan again" : importing(foreign);
     return "%srun: %s. Then %s%s"
-        .formatted(everyMember, setAside(store), next, automatic ? withoutRestore() : "");
+        .formatted(
+            everyMember, setAside(store), next, automatic ? withoutRestore() : withNewArchive());
   }
 
   /** The next start would otherwise restore the same archive again. */
   private String withoutRestore() {
     return flags.restoreIfEmpty()
         ? ", without --restore-if-empty and with a new prefix in --backup-url"
-        : "";
+        : withNewArchive();
+  }
+
+  /** The archive belongs to the store that is set aside. */
+  private String withNewArchive() {
+    return backsUp ? ". Give the new store a new prefix in --backup-url" : "";
   }
 
   /** The command that moves a SQLite store's files into a new directory. */

@@ -205,7 +205,11 @@ public final class Startup {
   }
 
   private StartException refuse(Survey survey, Refuse refusal) {
-    return new StartException(new Refusals(survey, flags, member).message(refusal));
+    return new StartException(refusals(survey).message(refusal));
+  }
+
+  private Refusals refusals(Survey survey) {
+    return new Refusals(survey, flags, member, config.backup() != null);
   }
 
   /** Returns null if the plan is no longer the right one once the store is locked. */
@@ -272,7 +276,7 @@ public final class Startup {
         throw e;
       }
       String failure = String.valueOf(e.getMessage());
-      throw new StartException(new Refusals(survey, flags, member).failedJoin(failure, etcd), e);
+      throw new StartException(refusals(survey).failedJoin(failure, etcd), e);
     }
   }
 

@@ -141,6 +141,10 @@ class LastServedTest {
       Files.delete(file);
     }
     Files.deleteIfExists(Path.of(file + "-wal"));
+    // A stray start of kine writes only its own keys, and is no backup.
+    Fixtures.kine(file, 0);
+    assertThatThrownBy(() -> Running.start(Fixtures.asKine(file), Map.of()))
+        .hasMessageContaining("disappeared while Rowan served it");
     Fixtures.kine(file, 1);
 
     try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {

@@ -227,6 +227,39 @@ class RefusalsTest {
   }
 
   @Test
+  void memberThatGotNoWriteNoticesLaterWritesOfEtcdAndCanBeRestoredAgain() throws Exception {
+    String peer = "http://127.0.0.1:" + Ports.free();
+    String restore =
+        "run: rowan restore %1$s/member/snap/db --data-dir %1$s --name a --initial-cluster a=%2$s --skip-hash-check"
+            .formatted(data, peer);
+    Fixtures.etcd(data, 1);
+    obey(restore, "run: ");
+    assertThat(served(member(peer))).isEqualTo("etcd");
+
+    Fixtures.etcd(data, 3);
+
+    String message = refusal(member(peer));
+    assertThat(message).startsWith("two locations could hold the store");
+    obey(message, "To use the other data, on every member, run: ");
+    obey(restore, "run: ");
+    try (Stream<Path> files = Files.walk(data)) {
+      // A member that catches up at its first start would take the old mark for its own.
+      assertThat(files.filter(file -> file.toString().endsWith("neighbours")))
+          .containsExactly(data.resolve("unused-1/raft/neighbours"));
+    }
+    assertThat(served(member(peer))).isEqualTo("etcd");
+  }
+
+  @Test
+  void commandForAnotherImportAsksForANewArchive() throws Exception {
+    importEtcd();
+    Fixtures.etcd(data, 3);
+
+    assertThat(refusal(single(data, "--backup-url=" + folder.resolve("archive").toUri())))
+        .endsWith("Give the new store a new prefix in --backup-url");
+  }
+
+  @Test
   void memberNextToKinesFileServesItAfterTheCommand() throws Exception {
     Fixtures.kine(kine, 1);
     List<String> member = member("http://127.0.0.1:" + Ports.free());
