@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +63,9 @@ public final class Hosts implements AutoCloseable {
 
   /** Open connections to the standbys, so that a check needs no login. */
   private final Map<Address, Connection> probes = new ConcurrentHashMap<>();
+
+  /** The probes whose results no check has taken yet. Used by the running check. */
+  private final Map<Address, CompletableFuture<Boolean>> probing = new HashMap<>();
 
   /** Addresses that were chosen before. Their long calls continue unless the server has changed. */
   private final Set<Address> left = ConcurrentHashMap.newKeySet();
@@ -270,6 +274,7 @@ public final class Hosts implements AutoCloseable {
           address -> attempts.computeIfAbsent(address, _ -> start(() -> login.at(address))));
       Map<Address, Session> sessions = new LinkedHashMap<>();
       List<SQLException> failures = new ArrayList<>();
+      awaitPrimary(login, attempts);
       await(attempts);
       for (Address address : all) {
         CompletableFuture<Session> attempt = requireNonNull(attempts.get(address));
@@ -311,6 +316,36 @@ public final class Hosts implements AutoCloseable {
 
   static SQLException asSqlException(Throwable failure) {
     return failure instanceof SQLException e ? e : new SQLException(failure.toString(), failure);
+  }
+
+  /**
+   * Waits until a server accepts writes, or all have answered once. A standby may be promoted while
+   * other hosts are silent, so it is asked again meanwhile.
+   */
+  private static void awaitPrimary(Login login, Map<Address, CompletableFuture<Session>> attempts) {
+    var answered = CompletableFuture.allOf(attempts.values().toArray(CompletableFuture[]::new));
+    while (!anyTrue(
+            attempts.values().stream().map(each -> each.thenApply(Session::takesWrites)).toList())
+        && !answered.isDone()) {
+      attempts.replaceAll((address, attempt) -> {
+        if (attempt.state() != Future.State.SUCCESS || attempt.resultNow().takesWrites()) {
+          return attempt;
+        }
+        closeUnless(null, attempt);
+        return start(() -> login.at(address));
+      });
+    }
+  }
+
+  /** Waits for the first result that is true, for at most a {@link #CHECK_PERIOD}. */
+  private static boolean anyTrue(List<CompletableFuture<Boolean>> results) {
+    var found = new CompletableFuture<Boolean>();
+    CompletableFuture<?>[] seen =
+        results.stream()
+            .map(each -> each.thenApply(result -> result && found.complete(true)))
+            .toArray(CompletableFuture[]::new);
+    var _ = CompletableFuture.allOf(seen).whenComplete((_, _) -> found.complete(false));
+    return found.completeOnTimeout(false, CHECK_PERIOD.toNanos(), TimeUnit.NANOSECONDS).join();
   }
 
   /** Waits for all logins, but only for a short time once a server accepts writes. */
@@ -416,11 +451,19 @@ public final class Hosts implements AutoCloseable {
         all.stream()
             .filter(address -> !address.equals(current) && !aliases.contains(address))
             .filter(address -> rivalsDue || !rivals.contains(address))
-            .map(address -> CompletableFuture.supplyAsync(() -> probe(login, address), THREADS))
+            .map(address ->
+                probing.computeIfAbsent(address, _ -> start(() -> probe(login, address))))
             .toList();
-    if (others.stream().filter(CompletableFuture::join).count() > 0) {
+    boolean found = anyTrue(others);
+    // A silent host doesn't delay the next check, which takes its result if it has one by then.
+    probing.values().removeIf(probe -> probe.isDone() && (found || !isTrue(probe)));
+    if (found) {
       close(elect(login, all, new LinkedHashMap<>()).connection());
     }
+  }
+
+  private static boolean isTrue(CompletableFuture<Boolean> result) {
+    return result.state() == Future.State.SUCCESS && result.resultNow();
   }
 
   /** Returns whether the server at an address accepts writes. */
@@ -437,6 +480,7 @@ public final class Hosts implements AutoCloseable {
       }
       if (!takesWrites) {
         probes.put(address, connection);
+        closeProbesIfClosed();
         return false;
       }
       close(connection);

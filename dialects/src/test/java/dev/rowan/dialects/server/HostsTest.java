@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -128,6 +129,24 @@ final class HostsTest {
       try (Connection chosen = election.connect(this::login).connection()) {
         assertThat(hosts.get(chosen)).isEqualTo("other");
       }
+    }
+  }
+
+  @Test
+  void standbyThatIsPromotedDuringAnElectionIsFoundWhileAnotherHostIsSilent() throws SQLException {
+    var logins = new AtomicInteger();
+    Hosts.Login login =
+        address -> {
+          if (address.host().equals("silent")) {
+            unlocked.join();
+          }
+          return new Hosts.Session(login(address).connection(), logins.incrementAndGet() > 1);
+        };
+
+    try (var election = new Hosts(List.of("silent", "standby"), dialect(1, false));
+        Connection chosen = election.connect(login).connection()) {
+      assertThat(hosts.get(chosen)).isEqualTo("standby");
+      assertThat(election.isUnreachable()).isFalse();
     }
   }
 }
