@@ -86,7 +86,7 @@ public final class FormerSource {
       changed = Member.needsLogin(e);
       if (changed && loggedChange.passes()) {
         log.error(
-            "the former source runs with authentication on, so its fence cannot be checked. Stop it");
+            "a server at the former source's address requires a login, so its fence cannot be checked. If it is the former source, stop it; otherwise remove --follow");
       }
       if (member != null) {
         source.failed(member);
