@@ -170,7 +170,7 @@ final class SimulatedMember implements AutoCloseable {
     }
     RaftMember member = ((QuorumLog) now.store().log()).member();
     return "%s %x %s %s %s"
-        .formatted(name, id, member.status(), member.peers(), now.failingBackupTasks());
+        .formatted(name, id, member.status(), member.peers(), now.backupErrors());
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.rowan.server;
 
 import dev.rowan.api.http.StartPages;
 import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.backup.continuous.BackupErrors;
 import dev.rowan.backup.continuous.Backups;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig;
@@ -61,8 +62,8 @@ public final class LocalMember implements AutoCloseable {
     return local.local().channel();
   }
 
-  public List<String> failingBackupTasks() {
-    return backups == null ? List.of() : backups.status().state().getFailingList();
+  public List<String> backupErrors() {
+    return backups == null ? List.of() : BackupErrors.of(backups.status());
   }
 
   /** Stops like a crash: the leadership isn't transferred, and the backup gets no last upload. */

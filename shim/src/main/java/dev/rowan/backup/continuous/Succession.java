@@ -52,13 +52,15 @@ final class Succession {
   private final Archive archive;
   private final long writer;
   private final boolean shared;
-  private final boolean forced;
   private final Consumer<KnownState> ahead;
 
   /** The head before the first client could write. */
   private final Head opened;
 
   private boolean begun;
+
+  /** Whether the operator has given up what the store lacks. That ends with the first claim. */
+  private boolean forced;
 
   /**
    * @param ahead receives the archive's last write if the store lacks it
@@ -128,7 +130,8 @@ final class Succession {
     }
     if (forced
         && Generation.writer(last.getGeneration()) != writer
-        && opened.revision() < last.getRevision()) {
+        && (opened.revision() < last.getRevision()
+            || (ofLast && newest != null && !continues(newest)))) {
       LOG.atWarn()
           .addKeyValue("generation", last.getGeneration())
           .addKeyValue("archivedRevision", last.getRevision())
@@ -312,6 +315,7 @@ final class Succession {
             .setUrl(archive.toString())
             .setMountPoint(archive.bucket().mountPoint())
             .build());
+    forced = false;
   }
 
   /** Makes a writer the newest one of a note. */

@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +61,7 @@ abstract class BackedUpStores {
   final Clocks clocks = new Clocks(() -> now, monotonic::get);
   ArchiveKeys keys = ArchiveKeys.NONE;
   StoreConfig storeConfig = StoreConfig.DEFAULTS;
+  Function<Endpoint, WriterRole> roles = disk -> new WriterRole(() -> true, false, disk.hashCode());
 
   private final List<Machine> machines = new ArrayList<>();
   private int restores;
@@ -219,14 +221,7 @@ abstract class BackedUpStores {
                   .withClock(() -> System.nanoTime() + nanos.get()));
 
       var archive = new Archive(bucket, keys, archive().toString());
-      archiver =
-          new Archiver(
-              store,
-              archive,
-              config(disk),
-              clocks,
-              new WriterRole(() -> true, false, disk.hashCode()),
-              () -> {});
+      archiver = new Archiver(store, archive, config(disk), clocks, roles.apply(disk), () -> {});
       run(new Command.BeginTerm(store.identity().term()));
     }
 

@@ -179,6 +179,33 @@ final class FenceTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(copy.content());
   }
 
+  /** The survivor may have reached the archive's revision with other changes. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void forcedMemberContinuesAnArchiveThatIsAheadOfIt(boolean sameRevision) throws Exception {
+    roles = _ -> new WriterRole(() -> true, true, 0);
+    var _ = archiveSome("leader");
+    copyDisk("leader", "survivor");
+    Machine leader = open("leader");
+    leader.tick(5);
+    leader.put("lost", "1");
+    leader.tick();
+    leader.kill();
+    if (sameRevision) {
+      Machine early = open("survivor");
+      early.put("other", "1");
+      early.kill();
+    }
+    roles = _ -> new WriterRole(() -> true, true, 0, true);
+
+    Machine survivor = open("survivor");
+    survivor.put("new", "1");
+    survivor.tick(5);
+
+    assertThat(survivor.error(BackupTask.SNAPSHOT)).isNull();
+    assertThat(restored(null)).isEqualTo(survivor.content());
+  }
+
   /** Starts a store with three leased keys that expire one after the other, and stops it. */
   private void archiveLeases(String disk) throws Exception {
     Machine live = start(disk);

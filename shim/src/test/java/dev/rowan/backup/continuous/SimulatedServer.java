@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -152,11 +151,7 @@ final class SimulatedServer {
   }
 
   String errors() {
-    return Arrays.stream(BackupTask.values())
-        .map(instances.get(leader).status()::error)
-        .filter(Objects::nonNull)
-        .toList()
-        .toString();
+    return BackupErrors.of(instances.get(leader).status()).toString();
   }
 
   void run(Command<?> command) {
