@@ -237,7 +237,7 @@ final class SimulatedQuorum {
   private void failDisk() throws Exception {
     boolean ofLeader = random.nextInt(3) > 0;
     boolean fills = random.nextBoolean();
-    StalledDisk.Part part = StalledDisk.Part.values()[random.nextInt(3)];
+    StalledDisk.Part part = List.of(StalledDisk.Part.values()).get(random.nextInt(3));
     settle(known());
     SimulatedMember victim =
         any(members.keySet(), member -> members.get(member) && member.leads() == ofLeader);
