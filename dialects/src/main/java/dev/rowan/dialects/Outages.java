@@ -22,9 +22,10 @@ public final class Outages {
 
   /**
    * Error codes of MySQL and MariaDB: too many connections in total or for this user; shutdown; a
-   * Galera node that isn't ready; a replica, until it is promoted.
+   * Galera node that isn't ready; a lock, such as a backup's; a replica, until it is promoted.
    */
-  private static final Set<Integer> CODES = Set.of(1040, 1047, 1053, 1203, 1226, 1290, 1792, 1836);
+  private static final Set<Integer> CODES =
+      Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836);
 
   /**
    * PgBouncer's message about an option of the endpoint. It has the same SQLSTATE as a server that

@@ -47,6 +47,7 @@ final class OutagesTest {
     "57P03, 0, true", // PostgreSQL: starting up
     "08004, 1040, true", // MySQL: too many connections
     "08S01, 1053, true", // MySQL: going down
+    "HY000, 1205, true", // MySQL: a backup holds a lock
     "28P01, 0, false", // PostgreSQL: wrong password
     "28000, 1045, false", // MySQL: wrong password
     "42501, 0, false", // PostgreSQL: no right
