@@ -2,6 +2,8 @@ package dev.rowan.follow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.transfer.LiveEtcd;
@@ -13,6 +15,7 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.request.Command;
+import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -117,6 +120,27 @@ class SourceWatchTest {
       compact(revision);
 
       assertThat(member.position(-1)).isEqualTo(new Member.Position(21, revision));
+    }
+  }
+
+  @Test
+  void connectionIsLostOnceItsOwnProbeFails() {
+    try (SourceWatch watch = SourceWatch.open(member, 2, folder)) {
+      await().during(Duration.ofMillis(300)).until(() -> !watch.isConnectionLost());
+
+      source.disappear();
+
+      await().until(watch::isConnectionLost);
+    }
+  }
+
+  @Test
+  void responseOfAnotherClusterEndsOnlyTheWatch() {
+    var stranger = new Member(member.etcd, 1, Duration.ofMinutes(1));
+    try (SourceWatch watch = SourceWatch.open(stranger, 2, folder)) {
+      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
+          .isInstanceOf(StatusRuntimeException.class)
+          .hasMessageContaining("this store is a copy of cluster 1");
     }
   }
 }

@@ -34,7 +34,10 @@ public final class Divergence {
   void check(long compactRevision) {
     ByteString reason = reason();
     if (reason != null && compactRevision > copy.revision()) {
-      throw new SourceLost(reason.toStringUtf8());
+      throw new SourceLost(
+          "an earlier check found that "
+              + reason.toStringUtf8()
+              + ". The source has been compacted since, so it cannot be compared again");
     }
   }
 

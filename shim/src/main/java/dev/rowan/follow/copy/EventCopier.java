@@ -32,8 +32,8 @@ public final class EventCopier implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(EventCopier.class);
 
   /**
-   * While its member answers other calls, a watch may be silent for this many times of an answer.
-   * etcd sends nothing while it prepares the events of a large deletion.
+   * While its connection answers other calls, a watch may be silent for this many times of an
+   * answer. etcd sends nothing while it prepares the events of a large deletion.
    */
   private static final int SILENT_ANSWERS_MAX = 10;
 
@@ -136,7 +136,7 @@ public final class EventCopier implements AutoCloseable {
     if (member != null) {
       Member own = source.connectAgain(member, ownership);
       watch = SourceWatch.open(own, copy.revision(), folder, fragments);
-      own.closeWhenIdle();
+      watch.ownConnection();
       watchedWith = member;
     }
     return watch;
@@ -178,11 +178,14 @@ public final class EventCopier implements AutoCloseable {
     if (watchedWith == null && inUse.url().equals(open.member.url())) {
       watchedWith = inUse;
     }
-    long nanos =
-        inUse == watchedWith
-            ? SILENT_ANSWERS_MAX * timing.answerMax().toNanos()
-            : timing.poll().toNanos();
-    long limit = nanos << silent;
+    return hasLaggedSilently(timing.poll())
+        && (inUse != watchedWith
+            || open.isConnectionLost()
+            || hasLaggedSilently(timing.answerMax().multipliedBy(SILENT_ANSWERS_MAX)));
+  }
+
+  private boolean hasLaggedSilently(Duration time) {
+    long limit = time.toNanos() << silent;
     return lag.revisions() > 0
         && lag.time().toNanos() > limit
         && timing.clock().since(progressNanos).toNanos() > limit;

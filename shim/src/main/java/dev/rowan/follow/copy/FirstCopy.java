@@ -107,7 +107,12 @@ public final class FirstCopy implements AutoCloseable {
     } catch (CommandException e) {
       throw new StartException("--follow: " + e.getMessage(), e);
     } finally {
-      members.forEach(member -> member.closeWhenIdle());
+      SourceWatch open = watch;
+      if (open != null) {
+        open.ownConnection();
+        members.remove(open.member);
+      }
+      members.forEach(Member::closeWhenIdle);
     }
   }
 

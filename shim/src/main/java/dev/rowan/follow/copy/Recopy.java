@@ -103,8 +103,9 @@ public final class Recopy {
     }
     copy.divergence.check(ownership.getOvertakenAt());
     Member member = source.connectAgain(inUse, ownership);
+    SourceWatch watch = null;
     try {
-      SourceWatch watch = copyFrom(member);
+      watch = copyFrom(member);
       pause = Duration.ZERO;
       return watch;
     } catch (IOException | CommandException | LogException e) {
@@ -122,7 +123,11 @@ public final class Recopy {
     } catch (SnapshotDelta.Diverged e) {
       throw restored(String.valueOf(e.getMessage()));
     } finally {
-      member.closeWhenIdle();
+      if (watch == null) {
+        member.closeWhenIdle();
+      } else {
+        watch.ownConnection();
+      }
     }
   }
 
@@ -151,7 +156,7 @@ public final class Recopy {
           SnapshotDelta.Diverged,
           InterruptedException {
     StatusResponse status = member.status();
-    long missed = status.getHeader().getRevision() - copy.revision();
+    long missed = member.checked(status.getHeader()).getRevision() - copy.revision();
     // Each revision of etcd takes an entry of its log, except those that a restore skips. A proxy,
     // which lists no members, may hide a Rowan.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {

@@ -105,6 +105,15 @@ public final class Member implements AutoCloseable {
   /** The source's revisions at one moment. */
   public record Position(long revision, long compactRevision) {}
 
+  /** A connection leads to another cluster. Other connections may still lead to the source. */
+  public static final class OtherCluster extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    OtherCluster(String description) {
+      super(Status.UNAVAILABLE.withDescription(description));
+    }
+  }
+
   /** A member with a single connection. */
   public Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
     this(etcd, clusterId, answerMax, new Renewals(() -> etcd));
@@ -143,10 +152,10 @@ public final class Member implements AutoCloseable {
     return clusterId == ANY_CLUSTER || header.getClusterId() == clusterId;
   }
 
-  /** Throws {@link SourceLost} for a response of another cluster. */
+  /** Throws {@link OtherCluster} for a response of another cluster. */
   public ResponseHeader checked(ResponseHeader header) {
     if (!isOfSource(header)) {
-      throw new SourceLost(
+      throw new OtherCluster(
           "%s is a member of cluster %x, and this store is a copy of cluster %x"
               .formatted(this, header.getClusterId(), clusterId));
     }
@@ -263,10 +272,20 @@ public final class Member implements AutoCloseable {
     return readAsync(false).thenApply(response -> checked(response.getHeader()));
   }
 
+  /**
+   * Completes with whether the connection leads to a member of the source that has a leader.
+   * Doesn't block.
+   */
+  CompletableFuture<Boolean> answers() {
+    return readAsync(true)
+        .handle((response, failure) ->
+            failure == null ? isOfSource(response.getHeader()) : needsLogin(failure));
+  }
+
   /** Replaces the connections for renewals that don't answer in time. Doesn't block. */
   public void checkRenewals() {
     renewals.checkConnections(
-        connection -> new Member(connection, clusterId, answerMax, renewals).readAsync(true));
+        connection -> new Member(connection, clusterId, answerMax, renewals).answers());
   }
 
   private CompletableFuture<RangeResponse> readAsync(boolean serializable) {

@@ -62,16 +62,14 @@ final class RenewalConnections implements AutoCloseable {
    * Probes each connection, and closes those that don't answer, so that their renewals are sent
    * again. Behind a load balancer or a firewall, one connection can fail while the others work.
    */
-  void check(Function<LiveEtcd, CompletableFuture<?>> probe) {
+  void check(Function<LiveEtcd, CompletableFuture<Boolean>> probe) {
     for (LiveEtcd connection : open()) {
       if (probed.add(connection)) {
         var _ =
             probe
                 .apply(connection)
-                .whenComplete((_, failure) -> {
-                  Status.Code code =
-                      failure == null ? Status.Code.OK : Status.fromThrowable(failure).getCode();
-                  if (code == Status.Code.DEADLINE_EXCEEDED || code == Status.Code.UNAVAILABLE) {
+                .thenAccept(answers -> {
+                  if (!answers) {
                     drop(connection);
                   }
                   probed.remove(connection);

@@ -57,7 +57,7 @@ final class Renewals {
   }
 
   /** See {@link RenewalConnections#check}. */
-  void checkConnections(Function<LiveEtcd, CompletableFuture<?>> probe) {
+  void checkConnections(Function<LiveEtcd, CompletableFuture<Boolean>> probe) {
     connections.check(probe);
   }
 

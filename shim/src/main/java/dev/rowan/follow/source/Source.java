@@ -154,8 +154,8 @@ public final class Source implements AutoCloseable {
             .filter(probed -> configured.contains(probed.member.etcd.endpoint()))
             .map(probed -> Objects.requireNonNull(probed.failure))
             .toList();
-    if (failed.stream().allMatch(probed -> probed.failure instanceof SourceLost)) {
-      return (SourceLost) ofConfigured.getFirst();
+    if (failed.stream().allMatch(probed -> probed.failure instanceof Member.OtherCluster)) {
+      return new SourceLost(Member.describe(ofConfigured.getFirst()));
     }
     if (ofConfigured.stream().anyMatch(Member::needsLogin)) {
       return EtcdError.USER_EMPTY.exception();
@@ -163,11 +163,8 @@ public final class Source implements AutoCloseable {
     String reasons =
         failed.stream()
             .map(probed ->
-                probed.failure instanceof SourceLost lost
-                    ? lost.reason
-                    : probed.member
-                        + ": "
-                        + Member.describe(Objects.requireNonNull(probed.failure)))
+                (probed.failure instanceof Member.OtherCluster ? "" : probed.member + ": ")
+                    + Member.describe(Objects.requireNonNull(probed.failure)))
             .collect(Collectors.joining("; "));
     return Status.UNAVAILABLE.withDescription(reasons).asRuntimeException();
   }

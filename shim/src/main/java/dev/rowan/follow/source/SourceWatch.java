@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,14 @@ public final class SourceWatch
 
   /** The first events of a revision whose other events come in the next fragment. */
   private List<Event> unfinished = new ArrayList<>();
+
+  private volatile boolean ownsConnection;
+
+  /**
+   * The last probe of the connection; null if the watch has progressed since. Used by the taking
+   * thread.
+   */
+  private @Nullable CompletableFuture<Boolean> probe;
 
   /** A compaction has removed events that the watch needs. */
   public static final class Compacted extends StatusRuntimeException {
@@ -248,7 +257,30 @@ public final class SourceWatch
 
   /** Whether the watch has begun, or a byte has arrived, since the last call. */
   public boolean hasProgressed() {
-    return active.getAndSet(false);
+    boolean progressed = active.getAndSet(false);
+    if (progressed) {
+      probe = null;
+    }
+    return progressed;
+  }
+
+  /** Makes {@link #close} close the member's connection too. */
+  public void ownConnection() {
+    ownsConnection = true;
+  }
+
+  /**
+   * Whether the last probe of the watch's connection got no answer. Otherwise it starts the next
+   * one. Behind a load balancer, other connections may lead to other members. Doesn't block.
+   */
+  public boolean isConnectionLost() {
+    if (probe != null && !probe.getNow(true)) {
+      return true;
+    }
+    if (probe == null || probe.isDone()) {
+      probe = member.answers();
+    }
+    return false;
   }
 
   public static long revision(Event event) {
@@ -336,5 +368,8 @@ public final class SourceWatch
     end(EtcdError.STOPPED.exception());
     memory.clear();
     closeFile();
+    if (ownsConnection) {
+      member.closeWhenIdle();
+    }
   }
 }

@@ -4,7 +4,6 @@ import com.google.common.base.Throwables;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
-import dev.rowan.follow.source.SourceLost;
 import dev.rowan.follow.source.SourceUrls;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.SourceMember;
@@ -57,6 +56,12 @@ final class StoppedSource {
     String answer = "";
     try {
       long _ = member.revision();
+    } catch (Member.OtherCluster e) {
+      // At a configured address, it may be the source's restored backup.
+      if (configured) {
+        doubts.add(Member.describe(e));
+      }
+      return;
     } catch (StatusRuntimeException e) {
       List<Throwable> causes = Throwables.getCausalChain(e);
       if (causes.stream().anyMatch(StoppedSource::isRefusal)) {
@@ -69,13 +74,6 @@ final class StoppedSource {
         return;
       }
       answer = " (" + Member.describe(e) + ")";
-    } catch (SourceLost e) {
-      // Another cluster has the address. At a configured one, it may be the source's restored
-      // backup.
-      if (configured) {
-        doubts.add(e.reason);
-      }
-      return;
     }
     throw new CommandException(
         "%s still answers%s, and could take writes. Switch without --force, or stop the source"

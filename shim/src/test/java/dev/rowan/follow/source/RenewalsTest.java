@@ -12,7 +12,6 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Context;
 import io.grpc.Server;
-import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -137,14 +136,13 @@ class RenewalsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"DEADLINE_EXCEEDED, 2", "UNAVAILABLE, 2", "PERMISSION_DENIED, 1"})
-  void connectionIsReplacedIfItsProbeGetsNoAnswer(Status.Code result, int connected) {
+  @CsvSource({"false, 2", "true, 1"})
+  void connectionIsReplacedIfItsProbeGetsNoAnswer(boolean answers, int connected) {
     try (var stalled = Context.ROOT.withCancellation();
         var other = Context.ROOT.withCancellation()) {
       var waiting = renew(stalled, EXPIRED);
 
-      renewals.checkConnections(
-          _ -> CompletableFuture.failedFuture(result.toStatus().asRuntimeException()));
+      renewals.checkConnections(_ -> CompletableFuture.completedFuture(answers));
 
       assertThat(renew(other, 1).join().getID()).isOne();
       assertThat(connections).hasValue(connected);
