@@ -112,6 +112,7 @@ final class ChartRunbooksIT {
             listed = shell("etcdctl member list", folder);
             shell(line.replace("ID", id("rowan-1")), folder);
           });
+      pods.awaitReady();
     } else if (line.startsWith("etcdctl ")) {
       listed = shell(line.endsWith(" ID") ? line.replace("ID", id("rowan-1")) : line, folder);
     } else if (line.startsWith("helm upgrade rowan charts/rowan --reset-then-reuse-values ")) {
@@ -132,7 +133,6 @@ final class ChartRunbooksIT {
         loseVolume(ordinal(line));
       }
       pods.restart(ordinal(line));
-      pods.awaitReady();
     } else if (line.startsWith("get statefulset rowan ")) {
       cluster =
           new Container(statefulSet())
