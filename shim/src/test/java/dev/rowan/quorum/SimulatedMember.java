@@ -11,6 +11,7 @@ import dev.rowan.server.LocalMember;
 import dev.rowan.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A machine with a {@link LocalMember}, which the other members reach through a proxy. */
@@ -89,6 +91,7 @@ final class SimulatedMember implements AutoCloseable {
 
   private void run(List<String> all, CompletableFuture<Void> asked) {
     try {
+      deleteLock();
       ServerConfig config = ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
       QuorumConfig quorum = quick(Objects.requireNonNull(config.quorum()));
       try (var member = new LocalMember(config, quorum, asked, why -> end(asked, why))) {
@@ -100,6 +103,20 @@ final class SimulatedMember implements AutoCloseable {
       }
     } catch (Exception e) {
       end(asked, e);
+    }
+  }
+
+  /**
+   * Ratis keeps its lock if it hangs while closing. A real process loses the lock when it exits.
+   */
+  private void deleteLock() throws IOException {
+    Path log = folder.resolve("raft/log");
+    if (Files.isDirectory(log)) {
+      try (Stream<Path> groups = Files.list(log)) {
+        for (Path group : groups.filter(Files::isDirectory).toList()) {
+          Files.deleteIfExists(group.resolve("in_use.lock"));
+        }
+      }
     }
   }
 
