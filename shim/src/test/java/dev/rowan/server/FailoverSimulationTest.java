@@ -85,4 +85,11 @@ class FailoverSimulationTest {
       assertThatThrownBy(history::loseWriteAndContinue).hasMessageContaining("has two meanings");
     }
   }
+
+  @Test
+  void deletedKeyDoesNotReturnWhenThePromotedStandbyLacksAPruning() throws Exception {
+    try (var history = new SimulatedFailovers(68606659, folder, seen, true)) {
+      history.pruneDeletionAfterPromotion();
+    }
+  }
 }

@@ -8,12 +8,17 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.server.SimulatedDatabase.Server;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.Options;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.store.LostWrites;
+import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.RevisionSkip;
 import io.grpc.Channel;
@@ -120,6 +125,41 @@ final class SimulatedFailovers implements AutoCloseable {
     until(() -> servers.stream().allMatch(server -> isAt(server, primary().head())));
     clients.create(channel(pick(servers)));
     settle();
+  }
+
+  /**
+   * One server loads the log after a deleted key's put was pruned. The promoted standby still has
+   * that put, and the server then prunes the deletion.
+   */
+  void pruneDeletionAfterPromotion() {
+    assertThat(servers).hasSizeGreaterThan(1);
+    settle();
+    SupervisedServer late = servers.getLast();
+    var kv = KVGrpc.newBlockingStub(channel(servers.getFirst()));
+    PutRequest put = SmallStore.request("deleted", "1").build();
+    var _ = kv.put(put);
+    var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(put.getKey()).build());
+    settle();
+    Server standby = primary().promoted(0);
+    prune(servers.getFirst());
+    late.stop();
+    settle();
+
+    withoutLoss(() -> replace(standby));
+    while (servers.size() > 1) {
+      servers.removeFirst().stop();
+    }
+    clients.create(channel(late));
+    settle();
+    prune(late);
+
+    assertThat(primary().content()).doesNotContainKey(put.getKey());
+  }
+
+  private void prune(SupervisedServer server) {
+    var request =
+        CompactionRequest.newBuilder().setRevision(primary().head().revision()).setPhysical(true);
+    var _ = KVGrpc.newBlockingStub(channel(server)).compact(request.build());
   }
 
   @Override

@@ -44,9 +44,6 @@ public final class StoreState {
   /** How often the index was replaced. */
   private final AtomicInteger reloads = new AtomicInteger();
 
-  /** Whether the index has forgotten pruned rows since it was loaded. */
-  private boolean pruned;
-
   private CommitListener listener = (_, _) -> {};
 
   private StoreState(ValueCache values, Loader loaded, Head head) {
@@ -163,7 +160,6 @@ public final class StoreState {
   public void replaceBy(KeyIndex loaded, Head newest) {
     index.replaceBy(loaded);
     head = newest;
-    pruned = false;
     reloads.incrementAndGet();
     listener.reloaded(index.view());
   }
@@ -173,14 +169,8 @@ public final class StoreState {
     return reloads.get();
   }
 
-  /** Whether the index has forgotten pruned rows since it was loaded. */
-  public boolean hasPruned() {
-    return pruned;
-  }
-
   /** Forgets pruned keys that have no revision left. */
   public void forget(byte[][] keys, long compactRevision) {
-    pruned = true;
     for (byte[] key : keys) {
       index.forget(key, compactRevision);
     }

@@ -131,8 +131,10 @@ final class LogReader {
       reload(false);
     } else if (shared != null) {
       catchUp();
-      // The new server may still have pruned rows. Without its deletion, such a key would return.
-      if (failover.hasLeftLoadedTimeline() && state.hasPruned()) {
+      // The new server may have rows that were pruned, even before the index was loaded. If only
+      // the
+      // deletion of such a key were pruned there, the key would return.
+      if (failover.hasLeftLoadedTimeline() && state.head().compactRevision() > 0) {
         reload(true);
       }
     }
