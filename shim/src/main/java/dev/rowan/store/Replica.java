@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Caller;
@@ -11,8 +13,10 @@ import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Upstream;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The parts of a {@link Store} that a follower needs besides etcd's operations. Any thread. */
 public final class Replica {
@@ -38,6 +42,13 @@ public final class Replica {
   /** The content of the {@link FollowRows} by their ids. Empty if the store never followed. */
   public Map<ByteString, ByteString> rows() {
     return parts.state.ownership().committed().all();
+  }
+
+  /** Reads a revision's change; null if it has several, or the log lacks it. Blocks. */
+  public @Nullable LogRow onlyChange(long revision) throws LogException {
+    List<@Nullable LogRow> rows =
+        parts.log.rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
+    return rows.getLast() == null ? rows.getFirst() : null;
   }
 
   /** Orders a client's command in this store. Unless it is the owner, it rejects the command. */

@@ -3,7 +3,6 @@ package dev.rowan.follow.copy;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RowId;
 import dev.rowan.follow.source.Calls;
 import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
@@ -230,15 +229,15 @@ public final class SourcePoller {
 
   /** A restored source may have reached the copy's revision again, with other writes. */
   private void checkNewestChange(Member member, long revision) {
-    List<@Nullable LogRow> rows;
+    LogRow change;
     try {
-      rows = copy.store.log().rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
+      // Nested transactions can change a key twice, so the watch compares a revision with more
+      // rows.
+      change = copy.store.replica().onlyChange(revision);
     } catch (LogException e) {
       log.atDebug().setCause(e).log("only the watch compares the newest revision");
       return;
     }
-    // Nested transactions can change a key twice, so the watch compares a revision with more rows.
-    LogRow change = rows.getLast() == null ? rows.getFirst() : null;
     if (change != null && !member.had(change)) {
       throw SourceLost.diverged(
           "the source's events don't continue the copy: %s has another revision %d"
