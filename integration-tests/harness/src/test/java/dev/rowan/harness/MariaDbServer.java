@@ -1,23 +1,17 @@
 package dev.rowan.harness;
 
-import static org.awaitility.Awaitility.await;
-
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 
 /**
  * A durable MariaDB server on a port of its own, for Linux on amd64. Its log is below {@code
@@ -228,25 +222,7 @@ public final class MariaDbServer implements DatabaseServer {
 
   @Override
   public void hang() {
-    process.suspend();
-    // On a busy machine, a thread may still serve a request after the signal was sent.
-    // A single listing may miss a running thread if another thread exits meanwhile.
-    await()
-        .pollInterval(Duration.ofMillis(5))
-        .during(Duration.ofMillis(20))
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .until(this::isSuspended);
-  }
-
-  private boolean isSuspended() throws IOException {
-    try (Stream<Path> threads = Files.list(Path.of("/proc", process.pid() + "", "task"))) {
-      for (Path thread : threads.toList()) {
-        if (!Files.readString(thread.resolve("status")).contains("State:\tT")) {
-          return false;
-        }
-      }
-      return true;
-    }
+    process.suspendTree();
   }
 
   @Override

@@ -244,7 +244,7 @@ public final class PostgresServer implements DatabaseServer {
 
   @Override
   public void hang() {
-    process.signalTree("STOP");
+    process.suspendTree();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.rowan.harness;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * A server's process. Tests can kill, terminate, suspend and restart it. Its output is appended to
@@ -123,6 +126,45 @@ public final class ServerProcess implements AutoCloseable {
   /** Suspends the process (SIGSTOP). Its connections stay open. */
   public void suspend() {
     signal("STOP");
+  }
+
+  /**
+   * Suspends the process and its descendants, and waits until none of their threads runs. The
+   * parent is first, because it could otherwise fork a child that the listing misses.
+   */
+  void suspendTree() {
+    suspend();
+    awaitSuspended(process.toHandle());
+    List<ProcessHandle> children = process.descendants().toList();
+    children.forEach(child -> Exec.run("kill", "-STOP", "" + child.pid()));
+    children.forEach(ServerProcess::awaitSuspended);
+  }
+
+  private static void awaitSuspended(ProcessHandle process) {
+    // On a busy machine, a thread may still serve a request after the signal was sent.
+    // A single listing may miss a running thread if another thread exits meanwhile.
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .during(Duration.ofMillis(20))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> !hasRunningThread(process));
+  }
+
+  /** Without {@code /proc}, as on macOS, no thread is found. */
+  private static boolean hasRunningThread(ProcessHandle process) throws IOException {
+    Path tasks = Path.of("/proc", process.pid() + "", "task");
+    if (!Files.exists(tasks)) {
+      return false;
+    }
+    try (Stream<Path> threads = Files.list(tasks)) {
+      for (Path thread : threads.toList()) {
+        String status = Files.readString(thread.resolve("status"));
+        if (!status.contains("State:\tT") && !status.contains("State:\tZ")) {
+          return true;
+        }
+      }
+      return false;
+    }
   }
 
   /** Resumes the process after {@link #suspend}. */
