@@ -9,6 +9,7 @@ import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,13 @@ record LocalStore(Store store, LocalChannel local) implements AutoCloseable {
             config.limits().messageBytesMax(),
             CallTracers.none(),
             new ForwardedCredentials()));
+  }
+
+  /** Whether the check of {@code /readyz} passes. */
+  boolean isReady() {
+    var ready = new CompletableFuture<Boolean>();
+    store.whenHealthy(LinearizableRead.of(() -> ready.complete(true), _ -> ready.complete(false)));
+    return ready.join();
   }
 
   @Override

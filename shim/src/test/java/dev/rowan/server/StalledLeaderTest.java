@@ -13,7 +13,6 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
-import dev.rowan.store.request.LinearizableRead;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -77,14 +76,6 @@ class StalledLeaderTest {
         .hasHeader();
   }
 
-  private static boolean isReady(LocalStore member) {
-    var ready = new CompletableFuture<Boolean>();
-    member
-        .store()
-        .whenHealthy(LinearizableRead.of(() -> ready.complete(true), _ -> ready.complete(false)));
-    return ready.join();
-  }
-
   @Test
   void healthyMajorityTakesOverAndTheStalledMemberIsNotReady() {
     await().ignoreExceptions().until(() -> takesAWrite(members.getFirst()));
@@ -107,8 +98,8 @@ class StalledLeaderTest {
     stalled.join();
 
     await().ignoreExceptions().until(() -> takesAWrite(other));
-    assertThat(isReady(leader)).isFalse();
+    assertThat(leader.isReady()).isFalse();
     disk.countDown();
-    await().until(() -> isReady(leader));
+    await().until(() -> leader.isReady());
   }
 }

@@ -14,6 +14,8 @@ import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Host;
 import dev.rowan.store.model.Expiries;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Forwarding;
@@ -52,12 +54,16 @@ final class BatchCommit {
   private final LeaseGrace grace;
   private final Identity identity;
   private final Metrics metrics;
+  private final Clock hostClock;
   private final CommitClock clock = new CommitClock(System::currentTimeMillis, System::nanoTime);
   private final OutageLog outage = new OutageLog("writes", System::nanoTime);
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
   private volatile Expiries expiries = Expiries.NONE;
   private volatile boolean stopping;
+
+  /** The first failure since the last append, apart from a lack of space; null if there is none. */
+  private volatile @Nullable Long failingSinceNanos;
 
   BatchCommit(
       CommitLog revisionLog,
@@ -66,14 +72,15 @@ final class BatchCommit {
       @Nullable Failover failover,
       LeaseGrace grace,
       Identity identity,
-      Metrics metrics) {
+      Host host) {
     this.revisionLog = revisionLog;
     this.state = state;
     this.reader = reader;
     this.failover = failover;
     this.grace = grace;
     this.identity = identity;
-    this.metrics = metrics;
+    this.metrics = host.metrics();
+    this.hostClock = host.clock();
   }
 
   /** Gives batches their times, which a history needs. */
@@ -89,6 +96,14 @@ final class BatchCommit {
   /** Logs outages of the database for writes. */
   OutageLog outage() {
     return outage;
+  }
+
+  /**
+   * For how long appends have failed, apart from a lack of space; null if they don't. Any thread.
+   */
+  @Nullable Duration failingFor() {
+    Long since = failingSinceNanos;
+    return since == null ? null : hostClock.since(since);
   }
 
   /** From now on, a database that failed is not asked again. Any thread. */
@@ -149,6 +164,7 @@ final class BatchCommit {
 
   private void noSpace(LogException.Full e) {
     foundNoSpace.set(true);
+    failingSinceNanos = null;
     grace.failed();
     outage.failed(e);
   }
@@ -288,6 +304,7 @@ final class BatchCommit {
     long started = System.nanoTime();
     boolean published = appendUntilKnown(batch, applied);
     outage.over();
+    failingSinceNanos = null;
     grace.committed();
     metrics.committed(System.nanoTime() - started, applied.size(), batch.rows().size());
     clock.stored(time);
@@ -386,6 +403,9 @@ final class BatchCommit {
   /** Notes that the database failed, and pauses before the next attempt. */
   private void pauseAfter(LogException e) throws InterruptedException {
     metrics.commitFailed();
+    if (failingSinceNanos == null) {
+      failingSinceNanos = hostClock.nanoTime();
+    }
     outage.failed(e);
     if (failover != null) {
       failover.failed(e);

@@ -113,8 +113,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.grace = new LeaseGrace(state.meta().leases(), host.clock()::nanoTime);
     this.failover = failover;
     this.reader = new LogReader(revisionLog, state, failover);
-    this.commits =
-        new BatchCommit(revisionLog, state, reader, failover, grace, identity, host.metrics());
+    this.commits = new BatchCommit(revisionLog, state, reader, failover, grace, identity, host);
     this.removal = new RowRemoval(revisionLog, state, host.metrics());
     this.host = host;
     this.requestTimeoutNanos = requestTimeout.toNanos();
@@ -132,11 +131,26 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   /** Begins the checks for {@link #isStalled}. */
   public void watchProgress(Threads threads) {
     threads.every(ProgressWatch.PERIOD, progress::check);
+    if (!(revisionLog instanceof SharedLog)) {
+      threads.every(ProgressWatch.PERIOD, this::probeFailingFile);
+    }
+  }
+
+  /**
+   * A server that is not ready gets no writes from clients, so it finds the end of an outage
+   * itself: during an outage, even a command that changes nothing is appended.
+   */
+  private void probeFailingFile() {
+    if (commits.failingFor() != null && inFlight.isEmpty() && backlog.size() == 0) {
+      var _ = submit(new Command.ExpireLeases(0, Duration.ZERO));
+    }
   }
 
   @Override
   public boolean isStalled() {
-    return progress.isStalled();
+    // The instances of a database have heartbeats for this, and a member exits if its file fails.
+    Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
+    return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
   }
 
   @Override
