@@ -59,19 +59,19 @@ final class BatchOutcomes {
   }
 
   /**
-   * Compares this member with the proposer of a rejected batch. The proposer had the expected head
-   * from earlier entries, which this member has applied too. If this member never had that head,
-   * its store differs from the others'.
+   * Compares this member with the proposer of an entry. The proposer got its head from earlier
+   * entries, which this member has applied too. If this member never had that head, its store
+   * differs from the others'.
    */
-  void checkSame(LogPosition at, Batch batch) throws IOException {
-    boolean ahead = batch.expectedPosition() > head.position();
-    boolean other =
-        batch.expectedPosition() == head.position() && batch.expectedToken() != head.token();
-    if (ahead || other) {
+  void checkSame(LogPosition at, long position, long token) throws IOException {
+    if (position > head.position() || (position == head.position() && token != head.token())) {
+      boolean restored = position == Head.FILLED_POSITION && position == head.position();
       throw new OtherStoreException(
-          "entry %d is for position %d (token %x), and"
-                  .formatted(at.index(), batch.expectedPosition(), batch.expectedToken())
-              + " here is position %d (token %x)".formatted(head.position(), head.token()));
+          restored
+              ? "it was restored from another file than the leader's. Restore every member from"
+                  + " a copy of the same snapshot or directory"
+              : "entry %d is for position %d (token %x), and here is position %d (token %x)"
+                  .formatted(at.index(), position, token, head.position(), head.token()));
     }
   }
 }

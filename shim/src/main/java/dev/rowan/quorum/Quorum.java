@@ -236,6 +236,7 @@ public final class Quorum {
                 raft.memberId(),
                 name(),
                 clientUrls,
+                log.machine()::head,
                 config.strictReconfig(),
                 config.learnersMax(),
                 config.timing().election(),

@@ -161,7 +161,7 @@ final class QuorumMachine implements RaftStateMachine {
       parts.clear();
       appended(batch, file.head());
     } else {
-      outcomes.checkSame(position, batch);
+      outcomes.checkSame(position, batch.expectedPosition(), batch.expectedToken());
     }
   }
 
@@ -181,6 +181,9 @@ final class QuorumMachine implements RaftStateMachine {
     parts.clear();
     try {
       if (change.hasBegin() && !membership.view().begun()) {
+        if (change.getHeadPosition() > 0) {
+          outcomes.checkSame(position, change.getHeadPosition(), change.getHeadToken());
+        }
         birth = change.getToken();
       }
       membership.apply(change);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.Head;
 import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.rowanpb.Member;
@@ -163,6 +164,7 @@ public final class MemberGroup implements AutoCloseable {
             id,
             "m" + id,
             () -> List.of("http://clients:" + Long.toUnsignedString(id)),
+            () -> new Head(Head.FRESH_POSITION, 1, -1, 0, CLUSTER_ID),
             strict,
             1,
             timing.election(),

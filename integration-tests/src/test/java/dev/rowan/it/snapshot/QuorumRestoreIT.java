@@ -16,6 +16,8 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A quorum whose members were each restored from the same snapshot, on its own. */
@@ -84,6 +86,30 @@ final class QuorumRestoreIT {
         }
       }
       group.awaitSame();
+    }
+  }
+
+  @Test
+  void memberThatWasRestoredFromAnotherFileExitsWithoutAWrite() {
+    List<Path> snapshots = new ArrayList<>();
+    try (QuorumGroup before = QuorumGroup.started(1)) {
+      for (String value : List.of("1", "2")) {
+        before.put(0, "a", value);
+        snapshots.add(Tools.save(before.member(0)));
+      }
+    }
+    try (QuorumGroup group = QuorumGroup.of(3)) {
+      for (int i = 0; i < 3; i++) {
+        Embedded.output(restore(group, snapshots.get(i / 2), i));
+      }
+      List.of(group.start(0), group.start(1)).forEach(ServerProcess::awaitReady);
+
+      ServerProcess other = group.start(2);
+
+      assertThat(other.awaitExit()).isNotZero();
+      assertThat(other.log())
+          .contains("restored from another file")
+          .doesNotContain("ready to serve");
     }
   }
 

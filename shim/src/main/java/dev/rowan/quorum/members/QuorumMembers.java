@@ -3,6 +3,7 @@ package dev.rowan.quorum.members;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.dialects.Head;
 import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.quorum.forward.Carrier;
@@ -45,6 +46,7 @@ public final class QuorumMembers {
    * This member, and the limits of changes.
    *
    * @param clientUrls where clients reach this member; may change, so it is called periodically
+   * @param head of this member's store
    * @param strict --strict-reconfig-check
    * @param learnersMax --max-learners
    * @param election the election timeout
@@ -54,6 +56,7 @@ public final class QuorumMembers {
       long memberId,
       String name,
       Supplier<List<String>> clientUrls,
+      Supplier<Head> head,
       boolean strict,
       int learnersMax,
       Duration election,

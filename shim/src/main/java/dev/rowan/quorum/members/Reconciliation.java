@@ -1,6 +1,7 @@
 package dev.rowan.quorum.members;
 
 import dev.rowan.base.etcd.PeerUrls;
+import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
@@ -73,6 +74,7 @@ final class Reconciliation {
   private final long self;
 
   private final boolean strict;
+  private final Supplier<Head> head;
 
   private boolean underWay;
   private int turn;
@@ -106,6 +108,7 @@ final class Reconciliation {
     election = options.election();
     self = options.memberId();
     strict = options.strict();
+    head = options.head();
   }
 
   /** Checks at once, unless this member is stopping. */
@@ -168,12 +171,15 @@ final class Reconciliation {
     });
   }
 
-  /** Proposes the first members. */
+  /** Proposes the first members, with the head by which they compare their restored stores. */
   private void beginList() {
+    Head now = head.get();
     MemberChange change =
         MemberChange.newBuilder()
             .setToken(MemberRequests.token())
             .setBegin(membership.view().toProto())
+            .setHeadPosition(now.position())
+            .setHeadToken(now.token())
             .build();
     CompletableFuture<MemberList.Outcome> proposed = proposals.propose(change);
     underWay = true;

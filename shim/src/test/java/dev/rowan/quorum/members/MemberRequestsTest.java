@@ -3,6 +3,7 @@ package dev.rowan.quorum.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.MemberAnswer;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
@@ -46,7 +47,15 @@ class MemberRequestsTest {
     LeaderTracker leaders = new LeaderTracker();
     leaders.changed(1, SELF);
     QuorumMembers.Options options =
-        new QuorumMembers.Options(SELF, "m1", List::of, true, 1, election, requestTimeout);
+        new QuorumMembers.Options(
+            SELF,
+            "m1",
+            List::of,
+            () -> new Head(Head.FRESH_POSITION, 1, -1, 0, 1),
+            true,
+            1,
+            election,
+            requestTimeout);
     return new MemberRequests(
             leaders,
             change -> CompletableFuture.completedFuture(answers.apply(attempts.incrementAndGet())),
