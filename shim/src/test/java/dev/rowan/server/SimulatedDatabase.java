@@ -290,12 +290,13 @@ final class SimulatedDatabase {
     }
 
     @Override
-    public void append(Span batches, long timeMillis, Primary on) throws LogException {
+    public boolean append(Span batches, long timeMillis, Primary on) throws LogException {
       append(batches, on.fingerprint(), 0);
       replays.addAndGet(batches.rows().isEmpty() ? 0 : 1);
       if (appendsUntilKill.decrementAndGet() == 0) {
         killed = true;
       }
+      return true;
     }
 
     @Override

@@ -31,9 +31,10 @@ public interface FailoverLog extends RewindableLog, SharedLog {
    * Appends batches with their positions and tokens, in one transaction.
    *
    * @param timeMillis as in {@link Batch}
+   * @return false if another instance has already appended them
    * @throws LogException as {@link #skip} does
    */
-  void append(Span batches, long timeMillis, Primary primary) throws LogException;
+  boolean append(Span batches, long timeMillis, Primary primary) throws LogException;
 
   /** Whether a promoted replica may accept writes while it is still applying earlier ones. */
   boolean appliesAfterPromotion();

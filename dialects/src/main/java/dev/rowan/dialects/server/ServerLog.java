@@ -212,24 +212,24 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
-  public final void append(Span batches, long timeMillis, Primary primary) throws LogException {
-    appendInRecovery(Append.of(batches, timeMillis, primary));
+  public final boolean append(Span batches, long timeMillis, Primary primary) throws LogException {
+    return appendInRecovery(Append.of(batches, timeMillis, primary));
   }
 
   @Override
   public final void skip(Batch batch, Primary primary) throws LogException {
-    appendInRecovery(new Append(batch, List.of(), true, primary.fingerprint()));
+    var _ = appendInRecovery(new Append(batch, List.of(), true, primary.fingerprint()));
   }
 
-  private void appendInRecovery(Append append) throws LogException {
-    connections.call(
+  private boolean appendInRecovery(Append append) throws LogException {
+    return connections.call(
         "appending to",
         connection -> {
           Verdict rejected = tryToAppend(connection, append);
           if (rejected != null) {
             rejected.decide(append.batch());
           }
-          return append;
+          return rejected == null;
         });
   }
 

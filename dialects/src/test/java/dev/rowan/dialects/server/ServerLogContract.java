@@ -375,7 +375,9 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     try (var standby = (FailoverLog) database(newDatabase()).openLog()) {
       Primary primary = standby.inspect().primary();
       long clusterId = standby.head().clusterId();
-      standby.append(new Span(first, read.heads(), read.rows(), read.meta()), 0, primary);
+      var span = new Span(first, read.heads(), read.rows(), read.meta());
+      assertThat(standby.append(span, 0, primary)).isTrue();
+      assertThat(standby.append(span, 0, primary)).as("a second replay").isFalse();
 
       Head known = new Head(2, second.revision(), -1, second.token(), clusterId);
       CommitLog.Changes replayed = standby.changesSince(known, 100);

@@ -132,8 +132,7 @@ final class LogReader {
     } else if (shared != null) {
       catchUp();
       // The new server may have rows that were pruned, even before the index was loaded. If only
-      // the
-      // deletion of such a key were pruned there, the key would return.
+      // the deletion of such a key were pruned there, the key would return.
       if (failover.hasLeftLoadedTimeline() && state.head().compactRevision() > 0) {
         reload(true);
       }

@@ -82,6 +82,7 @@ final class Recovery {
   /** When the log last came closer to a reported head, or another report arrived. */
   private long progressNanos;
 
+  private boolean replaying;
   private long replayed;
 
   /**
@@ -309,7 +310,7 @@ final class Recovery {
 
   private void replayOrWait(Timeline before) throws LogException, InterruptedException {
     ReplayBuffer.Entry next =
-        isPromotion(before) && (replayed > 0 || hasStoodStill(applyWait()))
+        isPromotion(before) && (replaying || hasStoodStill(applyWait()))
             ? self.replayable(now)
             : null;
     if (next == null) {
@@ -323,8 +324,10 @@ final class Recovery {
       return;
     }
     try {
-      ((FailoverLog) log).append(next.span(), self.timeOf(next), now.primary());
-      replayed += next.span().heads().size();
+      if (((FailoverLog) log).append(next.span(), self.timeOf(next), now.primary())) {
+        replayed += next.span().heads().size();
+      }
+      replaying = true;
     } catch (LogException.Rejected e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("the new primary rejects a replay");
       self.forgetBatches();
@@ -357,7 +360,7 @@ final class Recovery {
     Head head = now.head();
     List<MetaRow> meta = rows.ending(nextEpoch(), System.currentTimeMillis());
     Batch batch = batch(head, head.revision(), head.compactRevision(), meta);
-    ((FailoverLog) log).append(Span.of(head, batch), 0, now.primary());
+    var _ = ((FailoverLog) log).append(Span.of(head, batch), 0, now.primary());
   }
 
   private void skip(Timeline before, List<Report> missing) throws LogException {
