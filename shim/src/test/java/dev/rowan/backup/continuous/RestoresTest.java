@@ -2,6 +2,8 @@ package dev.rowan.backup.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.ArchiveReport;
@@ -17,6 +19,10 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.PeerUrl;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.SeededMember;
 import dev.rowan.store.history.HistoryImage;
 import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.RevisionSkip;
@@ -34,9 +40,11 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -214,6 +222,46 @@ final class RestoresTest extends BackedUpStores {
                 ArchiveReport.list(archive()),
                 ArchiveReport.verify(archive(), Progress.IGNORED)))
         .allMatch(text -> text.contains("generation 2 was begun later and has no backup"));
+  }
+
+  @Test
+  void restoreOfATimeMentionsAMissingNewestSegment() throws Exception {
+    threeSegments().kill();
+    String newest = segments().getLast();
+    Files.delete(root().resolve(newest));
+
+    var target = new ArchiveRestore.Target(disk("target"), null);
+    assertThat(ArchiveRestore.restore(archive(), time(now), 0, target, Progress.IGNORED))
+        .contains(newest + " was archived, and is missing");
+  }
+
+  @Test
+  void lateMemberOfARunningQuorumIsRestoredOnlyToAPinnedMoment() throws Exception {
+    threeSegments().kill();
+    Moment pinned = time(now);
+    var _ = restoreMember("first", null);
+    Machine first = succeed("first");
+    first.put("key", "after the restore");
+    first.tick();
+
+    var refused =
+        CompletableFuture.supplyAsync(() -> catchThrowable(() -> restoreMember("late", null)));
+    await()
+        .until(() -> {
+          first.tick();
+          return refused.isDone();
+        });
+
+    assertThat(refused.join()).hasMessageContaining("Give this member the same --at");
+    assertThat(restoreMember("late", pinned)).contains("revision 4");
+  }
+
+  private String restoreMember(String name, @Nullable Moment at) throws CommandException {
+    List<QuorumConfig.Member> members =
+        List.of(new QuorumConfig.Member(7, "m", List.of(PeerUrl.parse("http://127.0.0.1:2380"))));
+    var member = new SeededMember(disk(name).file(), folder.resolve(name + "/raft"), 7, members);
+    var target = new ArchiveRestore.Target(disk(name), member);
+    return ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
   }
 
   @Test
