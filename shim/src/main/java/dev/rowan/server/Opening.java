@@ -2,15 +2,19 @@ package dev.rowan.server;
 
 import dev.rowan.api.http.StartPages;
 import dev.rowan.api.http.StartPages.Stage;
+import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.start.LastServedWriter;
 import dev.rowan.server.start.Startup;
 import dev.rowan.store.Cluster;
+import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.FollowRows;
+import dev.rowan.support.Parts;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +26,19 @@ import org.jspecify.annotations.Nullable;
  */
 record Opening(
     ServerConfig config, Host host, StartPages pages, CompletableFuture<Void> stopAsked) {
+  /** Opens and starts the store, with its local record and the mode's own work. */
+  Store start(Mode mode, Parts parts) throws StartException {
+    Store store = parts.add(mode.open(this));
+    LostWrites lostWrites = store.lostWrites();
+    if (lostWrites != null) {
+      parts.add(
+          new LastServedWriter(store, lostWrites, config.endpoint(), Startup.recordFile(config)));
+    }
+    store.start();
+    mode.start(parts);
+    return store;
+  }
+
   /**
    * @param member null unless the server is a member of a quorum
    */

@@ -28,9 +28,7 @@ import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.DeferredQuorum;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.server.start.LastServedWriter;
 import dev.rowan.server.start.Startup;
-import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
@@ -134,14 +132,7 @@ public final class Server implements AutoCloseable {
         new Host(
             storeThreads, Clock.SYSTEM, MemoryBudget.ofHeap(), metrics, loops::current, failed);
     Mode mode = mode(config);
-    Store store = parts.add(mode.open(new Opening(config, host, starting, stopAsked)));
-    LostWrites lostWrites = store.lostWrites();
-    if (lostWrites != null) {
-      parts.add(
-          new LastServedWriter(store, lostWrites, config.endpoint(), Startup.recordFile(config)));
-    }
-    store.start();
-    mode.start(parts);
+    Store store = new Opening(config, host, starting, stopAsked).start(mode, parts);
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), file);
     }

@@ -16,7 +16,7 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
-import dev.rowan.server.LocalMember;
+import dev.rowan.server.LocalServer;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadline;
@@ -70,7 +70,7 @@ final class QuorumClient {
 
   private static <S extends AbstractStub<S>, R> @Nullable R call(
       @Nullable SimulatedMember member, Function<Channel, S> stub, Function<S, R> call) {
-    LocalMember serving = member == null ? null : member.serving();
+    LocalServer serving = member == null ? null : member.serving();
     try {
       return serving == null
           ? null
@@ -131,7 +131,7 @@ final class QuorumClient {
 
   /** A learner rejects linearizable reads, so the test asks its store to catch up first. */
   private static @Nullable RangeResponse range(@Nullable SimulatedMember member) {
-    LocalMember serving = member == null ? null : member.serving();
+    LocalServer serving = member == null ? null : member.serving();
     if (serving == null || !serving.store().leadership().place().learner()) {
       return call(member, KVGrpc::newBlockingStub, kv -> kv.range(ALL));
     }

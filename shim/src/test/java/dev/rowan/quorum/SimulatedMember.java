@@ -7,7 +7,7 @@ import dev.rowan.harness.Ports;
 import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.server.LocalMember;
+import dev.rowan.server.LocalServer;
 import dev.rowan.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a {@link LocalMember}, which the other members reach through a proxy. */
+/** A machine with a {@link LocalServer}, which the other members reach through a proxy. */
 final class SimulatedMember implements AutoCloseable {
 
   private static final RaftConfig.Timing TIMING =
@@ -44,7 +44,7 @@ final class SimulatedMember implements AutoCloseable {
 
   private @Nullable Thread process;
   private CompletableFuture<Void> stop = new CompletableFuture<>();
-  private volatile @Nullable LocalMember serving;
+  private volatile @Nullable LocalServer serving;
   private volatile @Nullable Throwable failure;
   private volatile boolean joined;
 
@@ -93,8 +93,9 @@ final class SimulatedMember implements AutoCloseable {
     try {
       deleteLock();
       ServerConfig config = ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
-      QuorumConfig quorum = quick(Objects.requireNonNull(config.quorum()));
-      try (var member = new LocalMember(config, quorum, asked, why -> end(asked, why))) {
+      QuorumConfig quorum =
+          LocalServer.with(Objects.requireNonNull(config.quorum()), TIMING, LIMITS);
+      try (var member = LocalServer.member(config, quorum, asked, why -> end(asked, why))) {
         id = member.store().identity().memberId();
         joined = true;
         serving = member;
@@ -118,21 +119,6 @@ final class SimulatedMember implements AutoCloseable {
         }
       }
     }
-  }
-
-  /** No flag sets the size of the log's files, or a proposal's timeout. */
-  private static QuorumConfig quick(QuorumConfig given) {
-    return new QuorumConfig(
-        given.name(),
-        given.members(),
-        given.start(),
-        given.listen(),
-        given.folder(),
-        TIMING,
-        LIMITS,
-        given.strictReconfig(),
-        given.learnersMax(),
-        null);
   }
 
   private void end(CompletableFuture<Void> asked, Throwable why) {
@@ -160,12 +146,12 @@ final class SimulatedMember implements AutoCloseable {
   }
 
   /** Null unless the member has found a leader since its start. */
-  @Nullable LocalMember serving() {
+  @Nullable LocalServer serving() {
     return serving;
   }
 
   @Nullable QuorumLog log() {
-    LocalMember now = serving;
+    LocalServer now = serving;
     return now == null ? null : (QuorumLog) now.store().log();
   }
 
@@ -181,7 +167,7 @@ final class SimulatedMember implements AutoCloseable {
 
   /** The member's state, for the report of a broken promise. */
   String state() {
-    LocalMember now = serving;
+    LocalServer now = serving;
     if (now == null) {
       return "%s %x%s".formatted(name, id, runs() ? " starts" : " is down: " + failure);
     }

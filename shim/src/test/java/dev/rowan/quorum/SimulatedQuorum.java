@@ -21,7 +21,7 @@ import dev.rowan.proto.etcdserverpb.MemberRemoveRequest;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.quorum.QuorumConfig.Start;
 import dev.rowan.raft.LogPosition;
-import dev.rowan.server.LocalMember;
+import dev.rowan.server.LocalServer;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -404,7 +404,7 @@ final class SimulatedQuorum {
       @Nullable Boolean votes)
       throws Exception {
     SimulatedMember leader = leader(known());
-    LocalMember serving = leader == null ? null : leader.serving();
+    LocalServer serving = leader == null ? null : leader.serving();
     if (serving == null || !perhaps.equals(members)) {
       return;
     }

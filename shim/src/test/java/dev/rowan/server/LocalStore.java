@@ -10,12 +10,13 @@ import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.request.LinearizableRead;
+import dev.rowan.support.Parts;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A store and its services within the process, without a port. */
-record LocalStore(Store store, LocalChannel local) implements AutoCloseable {
+record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoCloseable {
   /** Opens an instance over a log. */
   static LocalStore open(RevisionLog log, ServerConfig config) throws Exception {
     var mode = new DatabaseMode(config, List::of);
@@ -24,22 +25,34 @@ record LocalStore(Store store, LocalChannel local) implements AutoCloseable {
   }
 
   static LocalStore open(Mode mode, ServerConfig config) throws Exception {
-    Host host = SmallStore.host();
-    var registry = host.metrics().registry();
-    var pages = new StartPages(new HealthMetrics(registry), registry, Runnable::run);
-    return serve(
-        mode.open(new Opening(config, host, pages, new CompletableFuture<>())), mode, config, host);
+    return open(mode, config, SmallStore.host(), new CompletableFuture<>());
   }
 
+  /** Starts a store as a server does. */
+  static LocalStore open(
+      Mode mode, ServerConfig config, Host host, CompletableFuture<Void> stopAsked)
+      throws Exception {
+    var registry = host.metrics().registry();
+    var pages = new StartPages(new HealthMetrics(registry), registry, Runnable::run);
+    var parts = new Parts();
+    Store store = new Opening(config, host, pages, stopAsked).start(mode, parts);
+    return new LocalStore(store, channel(store, mode, config, host), parts);
+  }
+
+  /** Starts a store that a test has loaded itself. */
   static LocalStore serve(Store store, Mode mode, ServerConfig config, Host host) throws Exception {
-    store.start();
-    return new LocalStore(
-        store,
-        LocalChannel.open(
-            new Services(store, mode, config, host, null).all(),
-            config.limits().messageBytesMax(),
-            CallTracers.none(),
-            new ForwardedCredentials()));
+    var parts = new Parts();
+    parts.add(store).start();
+    return new LocalStore(store, channel(store, mode, config, host), parts);
+  }
+
+  private static LocalChannel channel(Store store, Mode mode, ServerConfig config, Host host)
+      throws Exception {
+    return LocalChannel.open(
+        new Services(store, mode, config, host, null).all(),
+        config.limits().messageBytesMax(),
+        CallTracers.none(),
+        new ForwardedCredentials());
   }
 
   /** Whether the check of {@code /readyz} passes. */
@@ -52,6 +65,6 @@ record LocalStore(Store store, LocalChannel local) implements AutoCloseable {
   @Override
   public void close() {
     local.close();
-    store.close();
+    parts.close();
   }
 }

@@ -141,17 +141,7 @@ class QuorumStoreTest {
   }
 
   private static QuorumConfig withShortLog(QuorumConfig given) {
-    return new QuorumConfig(
-        given.name(),
-        given.members(),
-        given.start(),
-        given.listen(),
-        given.folder(),
-        given.timing(),
-        LIMITS,
-        given.strictReconfig(),
-        given.learnersMax(),
-        given.tls());
+    return LocalServer.with(given, given.timing(), LIMITS);
   }
 
   @BeforeEach

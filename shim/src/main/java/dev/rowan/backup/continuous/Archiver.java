@@ -12,7 +12,6 @@ import dev.rowan.proto.rowanpb.LastWrite;
 import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.PruningHold;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,7 +20,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +85,6 @@ final class Archiver {
   private boolean waited;
 
   private volatile boolean stopping;
-  private volatile Consumer<KnownState> ahead = _ -> {};
   private final CompletableFuture<Void> examined = new CompletableFuture<>();
 
   /**
@@ -110,7 +107,7 @@ final class Archiver {
     heartbeat = new Heartbeat(archive, clocks);
     shared =
         new GenerationWriter.Shared(store, archive, config, clocks, status, heartbeat, writeSoon);
-    fence = new Fence(shared, role, state -> ahead.accept(state));
+    fence = new Fence(shared, role);
     drillRunner = new DrillRunner(shared, (_, _) -> checkRunning());
     checks = new Checks(shared, retryPause(config));
     snapshot = new Due(clocks);
@@ -121,11 +118,6 @@ final class Archiver {
 
   BackupStatus status() {
     return status;
-  }
-
-  /** Sets who receives the archive's last write if the store lacks it. It may block. */
-  void whenAhead(Consumer<KnownState> receiver) {
-    ahead = receiver;
   }
 
   /** Completed once the store was first compared with the archive, or that was not possible. */

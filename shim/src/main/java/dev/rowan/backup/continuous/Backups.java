@@ -4,7 +4,6 @@ import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadline;
@@ -78,15 +77,10 @@ public final class Backups implements AutoCloseable {
     Backups backups = new Backups(store, WriterRole.of(store, endpoint, forced), config, host);
     backups.status().register(host.metrics().register(), config);
     store.threads().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
-    LostWrites lostWrites = store.lostWrites();
-    if (lostWrites != null) {
-      backups.archiver.whenAhead(
-          state -> lostWrites.recoverSoon(state).handle((_, failure) -> failure == null).join());
-    }
     backups.segments.start();
     backups.upkeep.start();
     backups.pulses.start();
-    if (lostWrites != null && !store.backupNotes().isEmpty()) {
+    if (store.lostWrites() != null && !store.backupNotes().isEmpty()) {
       backups
           .archiver
           .examined()

@@ -13,11 +13,9 @@ import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
-import dev.rowan.store.model.KnownState;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +39,12 @@ final class Fence {
   /** Of the last attempt to claim. */
   private long number;
 
-  Fence(GenerationWriter.Shared shared, WriterRole role, Consumer<KnownState> ahead) {
+  Fence(GenerationWriter.Shared shared, WriterRole role) {
     this.store = shared.store();
     this.archive = shared.archive();
     this.config = shared.config();
     this.heartbeat = shared.heartbeat();
-    this.succession = new Succession(store, archive, heartbeat.writer, role, ahead);
+    this.succession = new Succession(store, archive, heartbeat.writer, role);
     this.liveness = new Liveness(config, shared.clocks());
     this.place = role.place();
   }

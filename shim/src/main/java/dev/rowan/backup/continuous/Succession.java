@@ -26,7 +26,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +51,6 @@ final class Succession {
   private final Archive archive;
   private final long writer;
   private final boolean shared;
-  private final Consumer<KnownState> ahead;
 
   /** The head before the first client could write. */
   private final Head opened;
@@ -62,12 +60,7 @@ final class Succession {
   /** Whether the operator has given up what the store lacks. That ends with the first claim. */
   private boolean forced;
 
-  /**
-   * @param ahead receives the archive's last write if the store lacks it
-   */
-  Succession(
-      Store store, Archive archive, long writer, WriterRole role, Consumer<KnownState> ahead) {
-    this.ahead = ahead;
+  Succession(Store store, Archive archive, long writer, WriterRole role) {
     this.shared = role.shared();
     this.forced = role.forced();
     this.store = store;
@@ -226,11 +219,20 @@ final class Succession {
           with(notes.note(), Generation.writer(last.getGeneration()), through).build());
     }
     long millis = newest == null ? 0 : newest.time().toEpochMilli();
-    ahead.accept(
+    raiseRevisionPast(
         new KnownState(last.getRevision(), null, 0, false, millis, "the archive " + archive));
     throw new ArchiveException(
         "%s has writes that this store lacks, up to revision %d of generation %s%s"
             .formatted(archive, last.getRevision(), last.getGeneration(), ADVICE));
+  }
+
+  /** The store's clients may know the revisions of the writes that only the archive has. */
+  private void raiseRevisionPast(KnownState archived) {
+    LostWrites lostWrites = store.lostWrites();
+    if (lostWrites != null) {
+      // After a failure, the next comparison with the archive tries again.
+      var _ = lostWrites.recoverSoon(archived).handle((_, failure) -> failure == null).join();
+    }
   }
 
   /** Older versions note no writer, and a database's failover may lose the note. */

@@ -7,7 +7,6 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.continuous.SimulatedServer.Restoring;
 import dev.rowan.backup.continuous.SimulatedServer.World;
-import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.rowanpb.Moment;
@@ -116,7 +115,7 @@ final class SimulatedBackup {
     return new Endpoint.Sqlite(folder.resolve("disk" + disks++).resolve("rowan.db"));
   }
 
-  private void start(Endpoint.Sqlite disk) throws LogException {
+  private void start(Endpoint.Sqlite disk) throws Exception {
     main = new SimulatedServer(world, disk);
   }
 

@@ -15,8 +15,8 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.server.LocalServer;
 import dev.rowan.store.Store;
-import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -30,7 +30,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A store with its backup, in a {@link SimulatedBackup}. A shared store has two instances. */
+/**
+ * A whole server in a {@link SimulatedBackup}. The history calls the steps of its backup, so that
+ * days pass at once. A shared store has two backups, of which one leads.
+ */
 final class SimulatedServer {
 
   static final Duration INTERVAL = Duration.ofSeconds(10);
@@ -77,6 +80,7 @@ final class SimulatedServer {
   final Endpoint.Sqlite disk;
   final Store store;
   final FaultyBucket link;
+  private final LocalServer server;
   private final World world;
   private final List<Archiver> instances = new ArrayList<>();
   private int leader;
@@ -84,13 +88,15 @@ final class SimulatedServer {
   /** Added to the store's clock, so that leases expire only when a history draws that. */
   private final AtomicLong skippedNanos = new AtomicLong();
 
-  SimulatedServer(World world, Endpoint.Sqlite disk) throws LogException {
+  SimulatedServer(World world, Endpoint.Sqlite disk) throws Exception {
     this.world = world;
     this.disk = disk;
     Host host =
         Host.of(MemoryBudget.ofHeap(), _ -> {})
             .withClock(() -> System.nanoTime() + skippedNanos.get());
-    store = Store.open(disk.open(true), StoreConfig.DEFAULTS, host);
+    server =
+        LocalServer.single(List.of("--data-dir=" + disk.spoolFolder(), "--unsafe-no-fsync"), host);
+    store = server.store();
     link = new FaultyBucket(world.bucket);
     for (int i = 0; i < (world.shared ? 2 : 1); i++) {
       instances.add(instance(i));
@@ -196,6 +202,6 @@ final class SimulatedServer {
       instance.end();
     }
     instances.clear();
-    store.close();
+    server.close();
   }
 }

@@ -1,0 +1,100 @@
+package dev.rowan.server;
+
+import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.backup.continuous.BackupErrors;
+import dev.rowan.backup.continuous.Backups;
+import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.Invocation;
+import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.raft.RaftConfig;
+import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.Store;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import io.grpc.Channel;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A whole server in this process: its start, store, services and backup, without a port. */
+public final class LocalServer implements AutoCloseable {
+  private final LocalStore local;
+  private final @Nullable Backups backups;
+
+  private LocalServer(Mode mode, ServerConfig config, Host host, CompletableFuture<Void> stopAsked)
+      throws Exception {
+    local = LocalStore.open(mode, config, host, stopAsked);
+    BackupConfig backup = config.backup();
+    backups =
+        backup == null
+            ? null
+            : Backups.start(local.store(), config.endpoint(), mode.isForced(), backup, host);
+  }
+
+  /** Starts a single server. */
+  public static LocalServer single(List<String> flags, Host host) throws Exception {
+    ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
+    return new LocalServer(
+        new DatabaseMode(config, List::of), config, host, new CompletableFuture<>());
+  }
+
+  /**
+   * Starts a member of a quorum, and returns once it has found a leader.
+   *
+   * @param quorum replaces the settings that the flags have given
+   * @param ended receives the reason for which the process would exit
+   */
+  public static LocalServer member(
+      ServerConfig config,
+      QuorumConfig quorum,
+      CompletableFuture<Void> stopAsked,
+      Consumer<Throwable> ended)
+      throws Exception {
+    var mode =
+        new QuorumMode(
+            config,
+            quorum,
+            () -> List.of("http://" + config.name() + ":2379"),
+            () -> ended.accept(new IllegalStateException("it was removed")));
+    return new LocalServer(mode, config, Host.of(MemoryBudget.ofHeap(), ended), stopAsked);
+  }
+
+  /** Returns the settings of a quorum with other timeouts and limits. */
+  public static QuorumConfig with(
+      QuorumConfig given, RaftConfig.Timing timing, RaftConfig.Limits limits) {
+    return new QuorumConfig(
+        given.name(),
+        given.members(),
+        given.start(),
+        given.listen(),
+        given.folder(),
+        timing,
+        limits,
+        given.strictReconfig(),
+        given.learnersMax(),
+        given.tls());
+  }
+
+  public Store store() {
+    return local.store();
+  }
+
+  public Channel channel() {
+    return local.local().channel();
+  }
+
+  public List<String> backupErrors() {
+    return backups == null ? List.of() : BackupErrors.of(backups.status());
+  }
+
+  /** Stops without a transfer of the leadership. The store closes first, so a last upload fails. */
+  @Override
+  public void close() {
+    local.close();
+    if (backups != null) {
+      backups.close();
+    }
+  }
+}
