@@ -98,7 +98,11 @@ final class Refusals {
 
   private String elsewhere(List<Finding> data) {
     boolean mayBeginEmpty = flags.replacesKine() || survey.kineInFile() == null;
-    String message = data.stream().map(this::hidden).collect(Collectors.joining(". "));
+    // No import works while its target is unusable.
+    List<Finding> blocking = data.stream().filter(this::isUnreadableTarget).toList();
+    String message =
+        (blocking.isEmpty() ? data : blocking)
+            .stream().map(this::hidden).collect(Collectors.joining(". "));
     if (data.size() > 1) {
       message =
           "several locations could hold the store, and Rowan cannot tell which is current: %s. %s"
@@ -305,6 +309,12 @@ final class Refusals {
             + ". Do that on one member, start it with only its own name in --initial-cluster, and"
             + " add the others with etcdctl member add. If they have started already, stop them"
             + " first and delete their stores";
+  }
+
+  private boolean isUnreadableTarget(Finding data) {
+    return survey.endpoint() instanceof Endpoint.Sqlite
+        && data instanceof Unreadable(Endpoint.Sqlite location, LogException _)
+        && file(location).equals(importTarget());
   }
 
   /** A store cannot be imported into kine's own file. */
