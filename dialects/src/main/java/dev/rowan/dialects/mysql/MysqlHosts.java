@@ -54,7 +54,7 @@ final class MysqlHosts implements Hosts.Dialect {
   public Candidate examine(Connection connection) throws SQLException {
     Primary primary = primary(connection);
     return connection.getCatalog() == null || connection.getCatalog().isEmpty()
-        ? new Candidate(primary, null, null, false)
+        ? new Candidate(primary, 0, null, null, false)
         : Candidate.read(connection, Sql.mysql(), new MysqlErrors(), primary, false);
   }
 

@@ -20,12 +20,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server that accepts writes, and what it holds of the store.
  *
+ * @param clusterId 0 if the server has no store
  * @param epoch null if the server has no store, or only one of an earlier version
  * @param heartbeat the newest one of any instance; null if there is none
  * @param numbered whether each promotion raises the number of the timeline's branch
  */
 public record Candidate(
-    Primary primary, @Nullable Epoch epoch, @Nullable LocalDateTime heartbeat, boolean numbered) {
+    Primary primary,
+    long clusterId,
+    @Nullable Epoch epoch,
+    @Nullable LocalDateTime heartbeat,
+    boolean numbered) {
   /** How two servers relate to each other. */
   enum Order {
     NEWER,
@@ -46,13 +51,25 @@ public record Candidate(
     try {
       LocalDateTime heartbeat = newestHeartbeat(connection, sql);
       Epoch epoch = Epoch.in(StoreSummary.meta(connection, sql, List.of(RewindableLog.BUCKET)));
-      return new Candidate(primary, epoch, heartbeat, numbered);
+      return new Candidate(primary, clusterId(connection, sql), epoch, heartbeat, numbered);
     } catch (SQLException e) {
       if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {
-        return new Candidate(primary, null, null, numbered);
+        return new Candidate(primary, 0, null, null, numbered);
       }
       throw e;
     }
+  }
+
+  private static long clusterId(Connection connection, Sql sql) throws SQLException {
+    try (PreparedStatement select = sql.prepare(connection, Rendered.CLUSTER_ID);
+        ResultSet result = select.executeQuery()) {
+      return result.next() ? result.getLong(1) : 0;
+    }
+  }
+
+  /** Whether the server has a store with another cluster ID than a known one. */
+  boolean holdsOtherStore(long known) {
+    return known != 0 && clusterId != 0 && clusterId != known;
   }
 
   static @Nullable LocalDateTime newestHeartbeat(Connection connection, Sql sql)
@@ -72,6 +89,9 @@ public record Candidate(
   Order compareTo(Candidate other) {
     if (isSameAs(other)) {
       return Order.EQUAL;
+    }
+    if (holdsOtherStore(other.clusterId)) {
+      return Order.UNKNOWN; // a restore begins another store, whose epochs start again
     }
     // A standby that was cut off doesn't know the later timeline IDs, and takes one of them again.
     if (serves() && other.serves() && epochNumber() != other.epochNumber()) {

@@ -82,6 +82,9 @@ public final class Hosts implements AutoCloseable {
   /** The addresses of the other servers that accepted writes then. */
   private volatile Set<Address> rivals = Set.of();
 
+  /** See {@link Ranking.Result#clusterId}. */
+  private volatile long clusterId;
+
   /** Whether a call of the chosen server has timed out since the last election. */
   private volatile boolean silent;
 
@@ -371,7 +374,8 @@ public final class Hosts implements AutoCloseable {
   /** Chooses the best server that accepts writes. Without one, it returns any that has answered. */
   private Address winner(Map<Address, Session> sessions, List<SQLException> failures)
       throws SQLException {
-    var ranking = new Ranking(dialect, sessions, new Ranking.Incumbent(chosen, stalled, locked));
+    var ranking =
+        new Ranking(dialect, sessions, new Ranking.Incumbent(chosen, stalled, locked, clusterId));
     if (ranking.writable().isEmpty()) {
       return sessions.keySet().stream().findFirst().orElseThrow(() -> dialect.explain(failures));
     }
@@ -393,6 +397,7 @@ public final class Hosts implements AutoCloseable {
             .filter(each -> !result.rivals().contains(each))
             .collect(Collectors.toSet());
     rivals = result.rivals();
+    clusterId = result.clusterId();
     choose(result.winner());
     return result.winner();
   }

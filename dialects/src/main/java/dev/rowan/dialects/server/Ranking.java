@@ -32,13 +32,15 @@ final class Ranking {
    * @param stalled whether a commit has timed out, which is a reason to prefer an equal server
    * @param locked whether a lock has, which is a reason to prefer another member, but never a
    *     replica
+   * @param clusterId as in the last {@link Result}
    */
-  record Incumbent(@Nullable Address address, boolean stalled, boolean locked) {}
+  record Incumbent(@Nullable Address address, boolean stalled, boolean locked, long clusterId) {}
 
   /**
    * @param rivals the addresses that lead to another server or cluster than the winner's
+   * @param clusterId that of the instance's store, once a server has shown another store; else 0
    */
-  record Result(Address winner, Set<Address> rivals) {}
+  record Result(Address winner, Set<Address> rivals, long clusterId) {}
 
   /** No server can be used, because none is known to have the current data. */
   static final class Undecided extends SQLException {
@@ -70,10 +72,12 @@ final class Ranking {
 
   /** Ranks the writable servers, of which there must be one at least. */
   Result decide() throws SQLException {
-    if (writable.size() == 1) {
-      return new Result(current(writable).getFirst(), Set.of());
+    if (writable.size() == 1 && incumbent.clusterId == 0) {
+      return new Result(current(writable).getFirst(), Set.of(), 0);
     }
     Map<Address, Candidate> candidates = examine();
+    Set<Address> rivals = new HashSet<>(candidates.keySet());
+    long clusterId = removeOtherStores(candidates);
     Address newest = newest(candidates);
     Candidate best = requireNonNull(candidates.get(newest));
     List<Address> same =
@@ -81,13 +85,30 @@ final class Ranking {
             .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
             .toList();
     List<Address> equal = best.primary().fingerprint() == Primary.ANY ? current(same) : same;
-    Set<Address> rivals = new HashSet<>(candidates.keySet());
     equal.forEach(rivals::remove);
     boolean keeps =
         equal.contains(newest) && !(incumbent.locked && newest.equals(incumbent.address));
     Address another =
         equal.stream().filter(each -> !each.equals(newest)).findFirst().orElse(newest);
-    return new Result(keeps ? newest : another, rivals);
+    return new Result(keeps ? newest : another, rivals, clusterId);
+  }
+
+  /**
+   * An instance stays with its store, such as a restored one, if the server of the abandoned store
+   * returns. Returns the {@link Result#clusterId}.
+   */
+  private long removeOtherStores(Map<Address, Candidate> candidates) throws Undecided {
+    Candidate used = candidates.get(incumbent.address);
+    long own = incumbent.clusterId == 0 && used != null ? used.clusterId() : incumbent.clusterId;
+    if (!candidates.values().removeIf(each -> each.holdsOtherStore(own))) {
+      return incumbent.clusterId;
+    }
+    if (candidates.isEmpty()) {
+      throw new Undecided(
+          "%s holds another store than the one that this instance serves. To serve that one, restart Rowan"
+              .formatted(writable));
+    }
+    return own;
   }
 
   private Connection connection(Address address) {

@@ -34,6 +34,8 @@ public enum Rendered {
 
   /** Selects position, revision, compact revision and token of the newest head. */
   NEWEST_HEAD,
+  /** Selects the cluster ID of a server's store. */
+  CLUSTER_ID,
   /** Selects the key of the oldest row. */
   FIRST_KEY,
   /** Selects the meta rows of one bucket that aren't removed. */

@@ -158,6 +158,7 @@ public final class StatementRenderer {
               .set(META.POSITION, inline(1L));
       case RAISE_PRUNED -> update(STORE).set(STORE.PRUNED_REVISION, number());
       case NEWEST_HEARTBEAT -> select(max(Tables.INSTANCE.SEEN)).from(Tables.INSTANCE);
+      case CLUSTER_ID -> select(STORE.CLUSTER_ID).from(STORE);
       case SCHEMA_VERSION -> select(STORE.SCHEMA_VERSION).from(STORE);
       case MOVE_SCHEMA_VERSION -> {
         Field<Long> version = STORE.SCHEMA_VERSION.coerce(Long.class);

@@ -25,10 +25,10 @@ class CandidateTest {
         new Primary(Long.parseLong(parts[0]), new Timeline(parts[1], parts[2], ""), false);
     boolean numbered = parts[1].startsWith("pg");
     if (parts.length == 3) {
-      return new Candidate(primary, null, null, numbered);
+      return new Candidate(primary, 0, null, null, numbered);
     }
     var epoch = new Epoch(Long.parseLong(parts[3]), new Timeline(parts[1], parts[4], ""));
-    return new Candidate(primary, epoch, NOON.plusSeconds(Long.parseLong(parts[5])), numbered);
+    return new Candidate(primary, 7, epoch, NOON.plusSeconds(Long.parseLong(parts[5])), numbered);
   }
 
   @ParameterizedTest(name = "{0}")

@@ -3,6 +3,7 @@ package dev.rowan.dialects.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.Timeline;
 import java.io.IOException;
@@ -27,6 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Elections among hosts whose connections are in-memory SQLite databases. */
 final class HostsTest {
   private static final String LOCKED = "locked";
+
+  // Two hosts with different stores. The abandoned one has the later epoch.
+  private static final String RESTORED = "restored";
+  private static final String ABANDONED = "abandoned";
 
   private final Map<Connection, String> hosts = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> unlocked = new CompletableFuture<>();
@@ -57,8 +62,15 @@ final class HostsTest {
           }
           throw new SQLException("Lock wait timeout exceeded");
         }
+        String host = hosts.get(connection);
+        if (host.equals(RESTORED) || host.equals(ABANDONED)) {
+          var timeline = new Timeline("", host, "");
+          var epoch = new Epoch(host.equals(ABANDONED) ? 2 : 1, timeline);
+          var primary = new Primary(host.hashCode(), timeline, false);
+          return new Candidate(primary, host.hashCode(), epoch, null, false);
+        }
         var primary = new Primary(fingerprint, new Timeline("", "one", ""), false);
-        return new Candidate(primary, null, null, false);
+        return new Candidate(primary, 0, null, null, false);
       }
 
       @Override
@@ -107,6 +119,29 @@ final class HostsTest {
         election.serverChanged();
         assertThat(call.isClosed()).isTrue();
       }
+    }
+  }
+
+  @Test
+  void differentStoresAreNotOrderedByTheirEpochs() {
+    try (var election = new Hosts(List.of(ABANDONED, RESTORED), dialect(1, false))) {
+      assertThatThrownBy(() -> election.connect(this::login))
+          .hasMessageContaining("several hosts accept writes");
+    }
+  }
+
+  @Test
+  void instanceStaysWithItsStoreWhenTheServerOfAnotherOneReturns() throws SQLException {
+    List<Hosts.Address> asked = new CopyOnWriteArrayList<>();
+    try (var election = new Hosts(List.of(ABANDONED, RESTORED), dialect(1, false))) {
+      election.connect(address -> loginAt(RESTORED, address, asked)).connection().close();
+
+      election.timedOut(true);
+      try (Connection chosen = election.connect(this::login).connection()) {
+        assertThat(hosts.get(chosen)).isEqualTo(RESTORED);
+      }
+      assertThatThrownBy(() -> election.connect(address -> loginAt(ABANDONED, address, asked)))
+          .hasMessageContaining("holds another store than the one that this instance serves");
     }
   }
 
