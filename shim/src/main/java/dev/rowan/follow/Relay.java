@@ -322,7 +322,9 @@ final class Relay implements AutoCloseable {
   }
 
   private void failed(Call<?> call, Throwable failure, Ownership under) {
-    boolean lost = Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE;
+    boolean lost =
+        Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE
+            || Member.is(failure, EtcdError.NOT_FOR_LEARNERS);
     if (Member.is(failure, EtcdError.CORRUPT) && !keeper.isAlarmedByOthers()) {
       keeper.wake();
       hold(call, under);

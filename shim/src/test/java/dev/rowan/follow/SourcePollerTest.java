@@ -13,7 +13,10 @@ import dev.rowan.follow.copy.LocalCopy;
 import dev.rowan.follow.copy.Loop;
 import dev.rowan.follow.copy.SourcePoller;
 import dev.rowan.follow.copy.Timing;
+import dev.rowan.follow.source.Member;
 import dev.rowan.follow.source.Source;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.proto.rowanpb.SourceMember;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
@@ -24,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +62,36 @@ class SourcePollerTest {
         await()
             .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
             .until(() -> poller.step().equals(LONG) && source.ready(copy.ownership()) != null);
+      }
+    }
+  }
+
+  @Test
+  void memberIsGivenUpIfANewConnectionToItsUrlLeadsToAnotherCluster() throws Exception {
+    URI name = SimulatedTakeover.url(0);
+    URI learned = SimulatedTakeover.url(1);
+    try (Served etcd = Served.owner(Endpoint.parse("", folder.resolve("a")), SmallStore.host());
+        Served other = Served.owner(Endpoint.parse("", folder.resolve("b")), SmallStore.host())) {
+      var named = new AtomicReference<>(etcd);
+      Source.Connector connector =
+          url ->
+              LiveEtcd.over(
+                  new LiveSource(url, null, null, null, null, ByteString.EMPTY),
+                  (url.equals(name) ? named.get() : etcd).connect());
+      Ownership ownership =
+          Ownership.newBuilder()
+              .setSourceClusterId(etcd.store.head().clusterId())
+              .addMembers(SourceMember.newBuilder().addClientUrls(learned.toString()))
+              .build();
+      try (var source = new Source(List.of(name), connector, LONG)) {
+        Member first = source.candidate(ownership, LONG);
+        named.set(other);
+
+        try (Member _ = source.connectAgain(first, ownership)) {
+          await().until(() -> source.chosen() == null);
+        }
+
+        assertThat(source.candidate(ownership, LONG).etcd.endpoint()).isEqualTo(learned);
       }
     }
   }

@@ -267,34 +267,32 @@ public final class Member implements AutoCloseable {
     return ByteString.copyFrom(hash.hash().asBytes());
   }
 
-  /** Tests whether the member serves the source. Doesn't block, and fails as a call would. */
+  /**
+   * Tests whether the member serves the source. The read is linearizable, because a learner and a
+   * member with a stalled disk still answer other reads. Doesn't block, and fails as a call would.
+   */
   CompletableFuture<?> probe() {
-    return readAsync(false).thenApply(response -> checked(response.getHeader()));
+    var answer = new CompletableFuture<RangeResponse>();
+    soon(KVGrpc::newStub)
+        .range(noKeys().build(), Replies.of(answer::complete, answer::completeExceptionally));
+    return answer.thenApply(response -> checked(response.getHeader()));
+  }
+
+  /** Completes with whether the connection passes a {@link #probe}, or only needs a login. */
+  CompletableFuture<Boolean> answers() {
+    return probe().handle((_, failure) -> failure == null || needsLogin(failure));
   }
 
   /**
-   * Completes with whether the connection leads to a member of the source that has a leader.
-   * Doesn't block.
+   * Replaces the connections for renewals that don't answer in time. Doesn't block. Fails if their
+   * replacements don't answer either, as when the URL's name has moved.
    */
-  CompletableFuture<Boolean> answers() {
-    return readAsync(true)
-        .handle((response, failure) ->
-            failure == null ? isOfSource(response.getHeader()) : needsLogin(failure));
-  }
-
-  /** Replaces the connections for renewals that don't answer in time. Doesn't block. */
   public void checkRenewals() {
-    renewals.checkConnections(
+    if (renewals.connections.keepFailing()) {
+      throw Status.UNAVAILABLE.withDescription("new connections fail").asRuntimeException();
+    }
+    renewals.connections.check(
         connection -> new Member(connection, clusterId, answerMax, renewals).answers());
-  }
-
-  private CompletableFuture<RangeResponse> readAsync(boolean serializable) {
-    var answer = new CompletableFuture<RangeResponse>();
-    soon(KVGrpc::newStub)
-        .range(
-            noKeys().setSerializable(serializable).build(),
-            Replies.of(answer::complete, answer::completeExceptionally));
-    return answer;
   }
 
   /** Lists the source's members that have started; none if this is a gRPC proxy, or no etcd. */

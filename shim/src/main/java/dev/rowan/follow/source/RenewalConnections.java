@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,12 +25,22 @@ final class RenewalConnections implements AutoCloseable {
   /** The smallest limit that HTTP/2 recommends, less one stream for {@link #check}. */
   static final int STREAMS_MAX = 99;
 
+  /** Behind a load balancer, one new connection may just have met a bad member. */
+  private static final int FAILED_MAX = 2;
+
   private final Supplier<LiveEtcd> connect;
 
   /** The open streams of each connection. Guarded by this. */
   private final Map<LiveEtcd, Integer> streams = new LinkedHashMap<>();
 
   private final Set<LiveEtcd> probed = ConcurrentHashMap.newKeySet();
+
+  /** The connections that have answered a probe. */
+  private final Set<LiveEtcd> proven = ConcurrentHashMap.newKeySet();
+
+  /** New connections in a row that have failed their first probe. */
+  private final AtomicInteger failed = new AtomicInteger();
+
   private boolean closed;
 
   /**
@@ -71,6 +82,8 @@ final class RenewalConnections implements AutoCloseable {
                 .thenAccept(answers -> {
                   if (!answers) {
                     drop(connection);
+                  } else if (proven.add(connection)) {
+                    failed.set(0);
                   }
                   probed.remove(connection);
                 });
@@ -78,7 +91,15 @@ final class RenewalConnections implements AutoCloseable {
     }
   }
 
+  /** Whether replacing the connections doesn't help. */
+  boolean keepFailing() {
+    return failed.get() >= FAILED_MAX;
+  }
+
   private void drop(LiveEtcd connection) {
+    if (!proven.remove(connection)) {
+      failed.incrementAndGet();
+    }
     synchronized (this) {
       if (closed) {
         return;

@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +42,7 @@ final class Renewals {
    */
   private static final int STREAMS = 8;
 
-  private final RenewalConnections connections;
+  final RenewalConnections connections;
 
   /** Guarded by this. */
   private final Map<Context, Map<Integer, RenewalStream>> lasting = new HashMap<>();
@@ -54,11 +52,6 @@ final class Renewals {
 
   Renewals(Supplier<LiveEtcd> connect) {
     connections = new RenewalConnections(connect);
-  }
-
-  /** See {@link RenewalConnections#check}. */
-  void checkConnections(Function<LiveEtcd, CompletableFuture<Boolean>> probe) {
-    connections.check(probe);
   }
 
   /** Notes that the member is no proxy. */

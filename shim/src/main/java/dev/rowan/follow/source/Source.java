@@ -195,9 +195,22 @@ public final class Source implements AutoCloseable {
     }
   }
 
-  /** Another connection to a member, so that a large transfer doesn't delay the short calls. */
+  /**
+   * Another connection to a member, so that a large transfer doesn't delay the short calls. If it
+   * doesn't answer, the member is given up: its URL may lead elsewhere by now, although the first
+   * connection still works.
+   */
   public Member connectAgain(Member member, Ownership ownership) {
-    return connect(member.etcd.endpoint(), ownership.getSourceClusterId());
+    Member again = connect(member.etcd.endpoint(), ownership.getSourceClusterId());
+    var _ =
+        again
+            .answers()
+            .thenAccept(answers -> {
+              if (!answers) {
+                failed(member);
+              }
+            });
+    return again;
   }
 
   /** The member in use, even if it has not answered yet; null if there is none. */

@@ -18,6 +18,8 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -142,11 +144,25 @@ class RenewalsTest {
         var other = Context.ROOT.withCancellation()) {
       var waiting = renew(stalled, EXPIRED);
 
-      renewals.checkConnections(_ -> CompletableFuture.completedFuture(answers));
+      renewals.connections.check(_ -> CompletableFuture.completedFuture(answers));
 
       assertThat(renew(other, 1).join().getID()).isOne();
       assertThat(connections).hasValue(connected);
       await().until(() -> waiting.isCompletedExceptionally() == (connected == 2));
     }
+  }
+
+  @Test
+  void connectionsKeepFailingIfTwoNewOnesInARowGetNoAnswer() {
+    List<Boolean> failing = new ArrayList<>();
+    for (boolean answers : List.of(false, true, false, false, false)) {
+      try (var client = Context.ROOT.withCancellation()) {
+        var _ = renew(client, 1).join();
+      }
+      renewals.connections.check(_ -> CompletableFuture.completedFuture(answers));
+      failing.add(renewals.connections.keepFailing());
+    }
+
+    assertThat(failing).containsExactly(false, false, false, false, true);
   }
 }

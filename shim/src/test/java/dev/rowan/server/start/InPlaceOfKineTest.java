@@ -174,7 +174,9 @@ class InPlaceOfKineTest {
     Files.write(legacy, store);
     Files.write(file, kine);
 
-    assertThatThrownBy(() -> served(file)).hasMessageContaining("Delete the link").hasMessageNotContaining("rowan import");
+    assertThatThrownBy(() -> served(file))
+        .hasMessageContaining("Delete the link")
+        .hasMessageNotContaining("rowan import");
     Files.delete(legacy);
     Files.write(legacy, store);
     assertThat(served(file)).isEqualTo("legacy");
