@@ -15,7 +15,9 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.request.Command;
+import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.grpc.inprocess.InProcessChannelBuilder;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -141,6 +143,20 @@ class SourceWatchTest {
       assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("this store is a copy of cluster 1");
+    }
+  }
+
+  @Test
+  void callThatFailsBeforeItsRequestIsSentEndsOnlyTheWatch() {
+    var url =
+        new LiveSource(URI.create("http://nobody:1"), null, null, null, null, ByteString.EMPTY);
+    ManagedChannel closed = InProcessChannelBuilder.forName("nobody").directExecutor().build();
+    closed.shutdownNow();
+    var gone = new Member(LiveEtcd.over(url, closed), Member.ANY_CLUSTER, Duration.ofMinutes(1));
+
+    try (SourceWatch watch = SourceWatch.open(gone, 2, folder)) {
+      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
+          .isInstanceOf(StatusRuntimeException.class);
     }
   }
 }

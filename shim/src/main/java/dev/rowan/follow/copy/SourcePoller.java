@@ -203,6 +203,7 @@ public final class SourcePoller {
       takeovers = ownership.getTakeovers();
       compactRevision = -1;
     }
+    member.checkReachable();
     long known = copy.revision();
     Member.Position position =
         member.within(atMost).position(Math.max(compactRevision, copy.compactRevision()));
@@ -215,11 +216,11 @@ public final class SourcePoller {
       checkNewestChange(member.within(atMost), known);
     }
     lag.answered(position.revision());
-    source.verified(member, ownership);
-    if (renewalsCheck.hasPassed()) {
+    if (member != announced || renewalsCheck.hasPassed()) {
       renewalsCheck = timing.clock().after(timing.poll());
       member.within(atMost).checkRenewals();
     }
+    source.verified(member, ownership);
     if (member != announced) {
       announced = member;
       log.atInfo().addKeyValue("url", member).log("following a member of the source");

@@ -283,14 +283,15 @@ public final class Member implements AutoCloseable {
     return probe().handle((_, failure) -> failure == null || needsLogin(failure));
   }
 
-  /**
-   * Replaces the connections for renewals that don't answer in time. Doesn't block. Fails if their
-   * replacements don't answer either, as when the URL's name has moved.
-   */
-  public void checkRenewals() {
+  /** Fails if new connections for renewals don't answer, as when the URL's name has moved. */
+  public void checkReachable() {
     if (renewals.connections.keepFailing()) {
       throw Status.UNAVAILABLE.withDescription("new connections fail").asRuntimeException();
     }
+  }
+
+  /** Replaces the connections for renewals that don't answer in time. Doesn't block. */
+  public void checkRenewals() {
     renewals.connections.check(
         connection -> new Member(connection, clusterId, answerMax, renewals).answers());
   }

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,7 @@ final class RenewalConnections implements AutoCloseable {
   /** New connections in a row that have failed their first probe. */
   private final AtomicInteger failed = new AtomicInteger();
 
+  private volatile @Nullable Function<LiveEtcd, CompletableFuture<Boolean>> probe;
   private boolean closed;
 
   /**
@@ -51,7 +53,15 @@ final class RenewalConnections implements AutoCloseable {
   }
 
   /** Reserves a stream, or throws {@link StatusRuntimeException}. */
-  synchronized LiveEtcd reserve() {
+  LiveEtcd reserve() {
+    LiveEtcd connection = reserveStream();
+    if (!proven.contains(connection)) {
+      check(connection);
+    }
+    return connection;
+  }
+
+  private synchronized LiveEtcd reserveStream() {
     if (closed) {
       throw Status.UNAVAILABLE.withDescription("the member was given up").asRuntimeException();
     }
@@ -72,22 +82,28 @@ final class RenewalConnections implements AutoCloseable {
   /**
    * Probes each connection, and closes those that don't answer, so that their renewals are sent
    * again. Behind a load balancer or a firewall, one connection can fail while the others work.
+   *
+   * @param probe also for each new connection from now on
    */
   void check(Function<LiveEtcd, CompletableFuture<Boolean>> probe) {
-    for (LiveEtcd connection : open()) {
-      if (probed.add(connection)) {
-        var _ =
-            probe
-                .apply(connection)
-                .thenAccept(answers -> {
-                  if (!answers) {
-                    drop(connection);
-                  } else if (proven.add(connection)) {
-                    failed.set(0);
-                  }
-                  probed.remove(connection);
-                });
-      }
+    this.probe = probe;
+    open().forEach(this::check);
+  }
+
+  private void check(LiveEtcd connection) {
+    Function<LiveEtcd, CompletableFuture<Boolean>> current = probe;
+    if (current != null && probed.add(connection)) {
+      var _ =
+          current
+              .apply(connection)
+              .thenAccept(answers -> {
+                if (!answers) {
+                  drop(connection);
+                } else if (proven.add(connection)) {
+                  failed.set(0);
+                }
+                probed.remove(connection);
+              });
     }
   }
 

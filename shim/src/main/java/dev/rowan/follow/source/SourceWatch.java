@@ -139,11 +139,19 @@ public final class SourceWatch
         CallOptions.DEFAULT
             .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
             .withStreamTracerFactory(watch.new Arrivals());
-    ClientCalls.asyncBidiStreamingCall(
+    var _ =
+        ClientCalls.asyncBidiStreamingCall(
             member.led().newCall(whole.toBuilder().setResponseMarshaller(parts).build(), options),
-            watch)
-        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+            watch);
+    watch.send(WatchRequest.newBuilder().setCreateRequest(create).build());
     return watch;
+  }
+
+  /** The call may have failed already, and gRPC throws for a request after a cancellation. */
+  private synchronized void send(WatchRequest request) {
+    if (ended == null) {
+      Objects.requireNonNull(call).onNext(request);
+    }
   }
 
   /** Notes each byte that arrives. A large response can take minutes over a slow link. */

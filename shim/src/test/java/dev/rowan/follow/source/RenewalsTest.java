@@ -19,9 +19,11 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -144,7 +146,9 @@ class RenewalsTest {
         var other = Context.ROOT.withCancellation()) {
       var waiting = renew(stalled, EXPIRED);
 
-      renewals.connections.check(_ -> CompletableFuture.completedFuture(answers));
+      var probes = new AtomicInteger();
+      renewals.connections.check(
+          _ -> CompletableFuture.completedFuture(probes.incrementAndGet() > 1 || answers));
 
       assertThat(renew(other, 1).join().getID()).isOne();
       assertThat(connections).hasValue(connected);
@@ -154,15 +158,20 @@ class RenewalsTest {
 
   @Test
   void connectionsKeepFailingIfTwoNewOnesInARowGetNoAnswer() {
+    Iterator<Boolean> answers = List.of(false, true, false, false, false).iterator();
+    Function<LiveEtcd, CompletableFuture<Boolean>> probe =
+        _ -> CompletableFuture.completedFuture(answers.next());
+    renewals.connections.check(probe);
     List<Boolean> failing = new ArrayList<>();
-    for (boolean answers : List.of(false, true, false, false, false)) {
-      try (var client = Context.ROOT.withCancellation()) {
-        var _ = renew(client, 1).join();
-      }
-      renewals.connections.check(_ -> CompletableFuture.completedFuture(answers));
+
+    for (int i = 0; i < 4; i++) {
+      var _ = renewals.connections.reserve();
       failing.add(renewals.connections.keepFailing());
+      if (i == 1) {
+        renewals.connections.check(probe); // the proven connection fails, which doesn't count
+      }
     }
 
-    assertThat(failing).containsExactly(false, false, false, false, true);
+    assertThat(failing).containsExactly(false, false, false, true);
   }
 }
