@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import com.google.gson.JsonParseException;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.proto.mvccpb.KeyValue;
@@ -7,7 +8,10 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -107,6 +111,28 @@ public final class EtcdFolder {
       ByteString last = reader.lastKey(EtcdBuckets.KEY, kind);
       return last == null ? 0 : RevisionKey.parse(last).revision();
     }
+  }
+
+  /** The members of etcd's cluster that have started. Its flags may name others. */
+  public static List<RestoredEtcd.Member> members(Path folder) throws IOException {
+    List<RestoredEtcd.Member> members = new ArrayList<>();
+    try (BoltReader reader = open(folder)) {
+      if (reader.has(EtcdBuckets.MEMBERS)) {
+        reader.<IOException>forEach(
+            EtcdBuckets.MEMBERS,
+            (id, json) -> {
+              var member =
+                  RestoredEtcd.Member.parse(Long.parseUnsignedLong(id.toStringUtf8(), 16), json);
+              if (member != null) {
+                members.add(member);
+              }
+            });
+      }
+    } catch (JsonParseException | IllegalStateException | NumberFormatException e) {
+      throw new IOException("the list of members is damaged", e);
+    }
+    members.sort(Comparator.comparing(RestoredEtcd.Member::name));
+    return members;
   }
 
   /** Counts the live keys. Reads the whole store. */

@@ -42,8 +42,19 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
   private static final int ENTRY = 2;
   private static final int CONF_CHANGE = 1;
 
-  /** One of the restore's --initial-cluster. */
-  public record Member(long id, String name, List<String> peerUrls) {}
+  /** A member of an etcd cluster. */
+  public record Member(long id, String name, List<String> peerUrls) {
+    /** Parses etcd's JSON. Returns null for a member that has never started. */
+    static @Nullable Member parse(long id, ByteString json) {
+      JsonObject member = JsonParser.parseString(json.toStringUtf8()).getAsJsonObject();
+      if (!member.has("name") || !member.has("peerURLs")) {
+        return null;
+      }
+      List<String> urls = new ArrayList<>();
+      member.get("peerURLs").getAsJsonArray().forEach(url -> urls.add(url.getAsString()));
+      return new Member(id, member.get("name").getAsString(), List.copyOf(urls));
+    }
+  }
 
   /** Whether a directory has the snapshot of term 1 that a restore leaves. Opens no file. */
   public static boolean mayBeAt(Path folder) {
@@ -98,13 +109,11 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
     }
 
     private static Member member(UnknownFieldSet change) throws IOException {
-      JsonObject member = JsonParser.parseString(bytes(change, 4).toStringUtf8()).getAsJsonObject();
-      if (!member.has("name") || !member.has("peerURLs")) {
+      Member member = Member.parse(number(change, 3), bytes(change, 4));
+      if (member == null) {
         throw new IOException("a member without a name or a URL");
       }
-      List<String> urls = new ArrayList<>();
-      member.get("peerURLs").getAsJsonArray().forEach(url -> urls.add(url.getAsString()));
-      return new Member(number(change, 3), member.get("name").getAsString(), List.copyOf(urls));
+      return member;
     }
 
     private static long number(UnknownFieldSet message, int field) {

@@ -3,12 +3,14 @@ package dev.rowan.server.start;
 import static java.util.Objects.requireNonNull;
 
 import dev.rowan.backup.snapshot.EtcdFolder;
+import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;
@@ -49,10 +51,12 @@ final class Refusals {
   private final Survey survey;
   private final StartFlags flags;
   private final @Nullable QuorumConfig member;
+  private final String name;
   private final boolean backsUp;
 
-  Refusals(Survey survey, StartFlags flags, @Nullable QuorumConfig member, boolean backsUp) {
-    this.backsUp = backsUp;
+  Refusals(Survey survey, StartFlags flags, @Nullable QuorumConfig member, ServerConfig config) {
+    this.name = config.name();
+    this.backsUp = config.backup() != null;
     this.survey = survey;
     this.flags = flags;
     this.member = member;
@@ -265,29 +269,67 @@ final class Refusals {
   }
 
   private String importing(EtcdData etcd) {
-    // If etcd's log is elsewhere, only the user knows where.
-    String source =
-        quoted(etcd.directory()) + (EtcdFolder.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "");
-    if (member == null) {
-      return "run: rowan import --from %s %s".formatted(source, target(importTarget()));
+    List<RestoredEtcd.Member> cluster = members(etcd);
+    boolean flagsNameOne = member == null || member.members().size() == 1;
+    if (cluster.size() < 2) {
+      return flagsNameOne ? "run: " + importingAlone(etcd) : restoringAll(etcd, flaggedMembers());
     }
-    String members =
-        member.members().stream()
+    // etcd ignores --initial-cluster after its first start, so the flag may name fewer members.
+    String stored =
+        cluster.stream()
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
             .collect(Collectors.joining(","));
-    // The members of etcd have different files, and so would the stores that are restored from
-    // them.
-    boolean alone = member.members().size() == 1;
-    return "%srun: rowan restore %s %s --name %s --initial-cluster %s%s"
+    boolean flagsNameAll = member != null && member.members().size() >= cluster.size();
+    return "stop all %d members of that etcd cluster, because Rowan cannot join them. Then %s%s"
         .formatted(
-            alone
-                ? ""
-                : "copy the directory of ONE stopped etcd member to COPY on every machine, and ",
-            alone ? source : source.replace(quoted(etcd.directory()), "COPY"),
+            cluster.size(),
+            restoringAll(etcd, flagsNameAll ? flaggedMembers() : stored),
+            flagsNameOne
+                ? ". For one server instead, use this on one machine only: " + importingAlone(etcd)
+                : "");
+  }
+
+  private static List<RestoredEtcd.Member> members(EtcdData etcd) {
+    try {
+      return EtcdFolder.members(etcd.directory());
+    } catch (IOException e) {
+      LOG.debug("etcd's members cannot be read", e);
+      return List.of();
+    }
+  }
+
+  private String importingAlone(EtcdData etcd) {
+    String source = quoted(etcd.directory()) + walOption(etcd);
+    return member == null
+        ? "rowan import --from %s %s".formatted(source, target(importTarget()))
+        : restoring(source, flaggedMembers());
+  }
+
+  /** The members of etcd have different files, and so would stores that are restored from them. */
+  private String restoringAll(EtcdData etcd, String members) {
+    return "copy the directory of ONE stopped etcd member to COPY on every machine, and run: "
+        + restoring("COPY" + walOption(etcd), members);
+  }
+
+  private String restoring(String source, String members) {
+    return "rowan restore %s %s --name %s --initial-cluster %s%s"
+        .formatted(
+            source,
             target(importTarget()),
-            member.name(),
+            member == null ? name : member.name(),
             members,
-            hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN");
+            member == null || hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN");
+  }
+
+  /** If etcd's log is elsewhere, only the user knows where. */
+  private static String walOption(EtcdData etcd) {
+    return EtcdFolder.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "";
+  }
+
+  private String flaggedMembers() {
+    return requireNonNull(member).members().stream()
+        .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
+        .collect(Collectors.joining(","));
   }
 
   private String importing(KineData kine) {

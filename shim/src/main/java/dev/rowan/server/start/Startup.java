@@ -209,7 +209,7 @@ public final class Startup {
   }
 
   private Refusals refusals(Survey survey) {
-    return new Refusals(survey, flags, member, config.backup() != null);
+    return new Refusals(survey, flags, member, config);
   }
 
   /** Returns null if the plan is no longer the right one once the store is locked. */

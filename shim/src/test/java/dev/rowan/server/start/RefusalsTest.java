@@ -10,6 +10,8 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.bolt.BoltBucket;
+import dev.rowan.backup.snapshot.bolt.BoltWriter;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -20,8 +22,10 @@ import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The messages of refused starts, and the commands in them. PredecessorIT uses a real etcd. */
 class RefusalsTest {
@@ -224,6 +229,31 @@ class RefusalsTest {
 
     assertThat(refusal(single(data, "--name=a", cluster)))
         .contains("ONE stopped etcd member", "run: rowan restore COPY --data-dir " + data);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--log-level=info", "--initial-cluster=a=http://127.0.0.1:2380"})
+  void commandNamesEtcdsMembersIfTheFlagsNameFewer(String flag) throws Exception {
+    Fixtures.etcd(data, 1);
+    try (FileChannel file =
+        FileChannel.open(
+            data.resolve("member/snap/db"),
+            StandardOpenOption.WRITE,
+            StandardOpenOption.TRUNCATE_EXISTING)) {
+      var writer = new BoltWriter(file);
+      writer.bucket("key");
+      BoltBucket members = writer.bucket("members");
+      String json = "{\"name\":\"%s\",\"peerURLs\":[\"http://127.0.0.1:%d\"]}";
+      members.put(ByteString.copyFromUtf8("1"), ByteString.copyFromUtf8(json.formatted("b", 2381)));
+      members.put(ByteString.copyFromUtf8("f"), ByteString.copyFromUtf8(json.formatted("a", 2380)));
+      writer.finish();
+    }
+
+    assertThat(refusal(single(data, "--name=a", flag)))
+        .contains(
+            "stop all 2 members of that etcd cluster",
+            "run: rowan restore COPY --data-dir %s --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2381"
+                .formatted(data));
   }
 
   @Test
