@@ -156,6 +156,7 @@ public final class Server implements AutoCloseable {
     made.prepareLogins();
 
     parts.add(() -> port.stop(STOP_GRACE, () -> store.endStreams(STOP_GRACE)));
+    store.beginServing();
     port.begin(services);
     Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
     clients.serve(Site.forClients(pages, gateway, console, access(config, made::authEnabled)));

@@ -400,6 +400,11 @@ public final class Store implements AutoCloseable {
     }
   }
 
+  /** Notes that clients can reach the store now. They could renew no lease before (L-8). */
+  public void beginServing() {
+    parts.sequencer.renewLeases();
+  }
+
   /** The store's defence against lost writes; null for a quorum's member. */
   public @Nullable LostWrites lostWrites() {
     return parts.failover == null ? null : new LostWrites(parts, parts.failover);

@@ -131,11 +131,6 @@ final class LogReader {
       reload(false);
     } else if (shared != null) {
       catchUp();
-      // The new server may have rows that were pruned, even before the index was loaded. If only
-      // the deletion of such a key were pruned there, the key would return.
-      if (failover.hasLeftLoadedTimeline() && state.head().compactRevision() > 0) {
-        reload(true);
-      }
     }
     failover.recovered();
   }
@@ -174,7 +169,7 @@ final class LogReader {
   /**
    * @param continues whether the log must have all that this instance knows
    */
-  private void reload(boolean continues) throws LogException {
+  void reload(boolean continues) throws LogException {
     Reload reload = new Reload();
     Head read = revisionLog.load(reload);
     if (continues) {

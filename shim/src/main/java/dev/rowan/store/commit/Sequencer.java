@@ -69,6 +69,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final LeaseGrace grace;
   private final BatchCommit commits;
   private final RowRemoval removal;
+  private final IndexCheck indexCheck;
   private final OutageLog reads = new OutageLog("reads", System::nanoTime);
   private final Host host;
   private final long requestTimeoutNanos;
@@ -92,7 +93,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * @param to after the last of the garbage's units that it removed. Large rows take several steps
    */
   public record Pruned(int to, Duration took) {
-    /** Nothing was removed, because the garbage was found in an index that has been replaced. */
+    /** Nothing was removed, because the index has been replaced, or must be checked first. */
     public static final Pruned OUTDATED = new Pruned(-1, Duration.ZERO);
   }
 
@@ -115,6 +116,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.reader = new LogReader(revisionLog, state, failover);
     this.commits = new BatchCommit(revisionLog, state, reader, failover, grace, identity, host);
     this.removal = new RowRemoval(revisionLog, state, host.metrics());
+    this.indexCheck =
+        new IndexCheck(
+            revisionLog, state, failover == null ? () -> 0 : failover::serverChanges, host);
     this.host = host;
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.backlog = new Backlog(host.memory().queueBytes());
@@ -187,7 +191,17 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   public void start() {
+    state.meta().leases().resetClock();
     thread.start();
+  }
+
+  /** Gives each lease at least its whole time to live from now. */
+  public void renewLeases() {
+    var _ =
+        runBetweenBatches(() -> {
+          state.meta().leases().renewAll();
+          return head();
+        });
   }
 
   /**
@@ -345,7 +359,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       try {
         // Rows that were garbage may live in a restored backup.
         reader.checkContinues();
-        return reloads != reloads()
+        return reloads != reloads() || indexCheck.isDue()
             ? Pruned.OUTDATED
             : removal.prune(garbage, from, to, compactRevision);
       } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
@@ -353,6 +367,15 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
         throw e;
       }
     });
+  }
+
+  /** Completes once the index knows all rows of the log, so that garbage may be looked for. */
+  public CompletableFuture<?> checkIndex() {
+    return indexCheck.run(() ->
+        runBetweenBatches(() -> {
+          reader.reload(true);
+          return head();
+        }));
   }
 
   /** Changes whenever the index has been loaded again. */

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,8 +66,7 @@ public final class Failover {
   /** The server that the log was last bound to. */
   private Primary primary;
 
-  /** The timeline on which the index was loaded. */
-  private Timeline loadedOn;
+  private final AtomicInteger serverChanges = new AtomicInteger();
 
   /** The newest epoch that this instance has used. */
   private volatile long epoch;
@@ -113,7 +113,6 @@ public final class Failover {
     Inspected state = log.inspect();
     rows = FailoverRows.of(state.rows());
     primary = state.primary();
-    loadedOn = primary.timeline();
     bind(primary);
   }
 
@@ -231,7 +230,6 @@ public final class Failover {
   /** Notes that the whole log was loaded again. */
   public void reloaded(Head head, List<MetaRow> meta) {
     rows = FailoverRows.of(meta);
-    loadedOn = primary.timeline();
     if (buffer != null) {
       buffer.reloaded(head);
     }
@@ -302,6 +300,9 @@ public final class Failover {
     }
     rows = FailoverRows.of(state.rows());
     report(state.primary(), known, recovery.replayed());
+    if (!state.primary().equals(primary)) {
+      serverChanges.incrementAndGet();
+    }
     primary = state.primary();
     epoch = rows.epochNumber();
     reportedTo = null;
@@ -349,9 +350,9 @@ public final class Failover {
     return rows.skippedPast(since.revision());
   }
 
-  /** Whether the database may have rows again that were pruned since the index was loaded. */
-  public boolean hasLeftLoadedTimeline() {
-    return !loadedOn.equals(primary.timeline());
+  /** How often the database server was restarted or replaced. Any thread. */
+  public int serverChanges() {
+    return serverChanges.get();
   }
 
   /** Null if the store has never skipped revisions. Any thread. */

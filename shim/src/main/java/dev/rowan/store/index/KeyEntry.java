@@ -111,6 +111,15 @@ public final class KeyEntry {
     return at < 0 ? 0 : Math.max(signed(at), 0);
   }
 
+  /** Whether a row is among the kept changes. */
+  public boolean keeps(long rowId) {
+    int at = lastThrough(RowId.revision(rowId));
+    while (at >= 0 && unsigned(signed(at)) > rowId) {
+      at--;
+    }
+    return at >= 0 && unsigned(signed(at)) == rowId;
+  }
+
   /** The change at an index, from the oldest: its row id, or {@code ~id} for a deletion. */
   private long signed(int index) {
     if (index < count) {

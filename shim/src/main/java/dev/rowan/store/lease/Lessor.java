@@ -144,6 +144,11 @@ public final class Lessor {
     originNanos += nanos;
   }
 
+  /** Takes back the time that has passed so far, in which the store was still loading (L-8). */
+  public void resetClock() {
+    originNanos = nanoTime.getAsLong();
+  }
+
   public boolean ended(Lease lease) {
     return lease.endNanos <= now();
   }
