@@ -9,6 +9,13 @@ public record ArchiveConfig(BucketConfig bucket, ArchiveKeys keys) {
     return new Archive(bucket.open(), keys, toString());
   }
 
+  /** Opens the archive for a command, whose calls outlast throttling. */
+  Archive openForCommand() {
+    Archive archive = open();
+    archive.bucket().outlastThrottling();
+    return archive;
+  }
+
   @Override
   public String toString() {
     return bucket.toString();

@@ -18,11 +18,12 @@ public final class ArchiveReport {
 
   /** Lists the times and revisions that can be restored. It downloads no data. */
   public static String list(ArchiveConfig from) throws CommandException {
-    try (Archive archive = from.open()) {
+    try (Archive archive = from.openForCommand()) {
       StringBuilder text = new StringBuilder();
       text.append(line("GENERATION", "FROM", "TO", "REVISIONS", "SIZE", "KEY"));
       List<Generation> generations = finished(archive);
       for (Generation generation : generations) {
+        generation.checkAnswered();
         text.append(describe(generation, archive.points(generation)));
       }
       if (generations.stream().allMatch(each -> each.ready() == null)) {
@@ -93,7 +94,7 @@ public final class ArchiveReport {
    * @throws CommandException with the whole report, if a generation can't be restored to its end
    */
   public static String verify(ArchiveConfig from, Progress progress) throws CommandException {
-    try (Archive archive = from.open()) {
+    try (Archive archive = from.openForCommand()) {
       List<Generation> generations = finished(archive);
       StringBuilder text = new StringBuilder();
       int failed = 0;

@@ -61,7 +61,7 @@ public final class ArchiveRestore {
   public static String restore(
       ArchiveConfig from, @Nullable Moment at, long bump, Target target, Progress progress)
       throws CommandException {
-    try (Archive archive = from.open()) {
+    try (Archive archive = from.openForCommand()) {
       Restored restored = restore(archive, at, new Plan(_ -> bump, false, ""), target, progress);
       if (restored == null) {
         throw empty(archive);
@@ -131,11 +131,13 @@ public final class ArchiveRestore {
       return archive.unfinished();
     }
     if (at.getRevision() > 0) {
-      return "";
+      return chain.unreadWarning(archive);
     }
     Point newest = archive.newest(archive.generations());
     boolean last = newest != null && newest.name().equals(chain.last().name());
-    return chain.clockWarning(archive) + (last ? archive.unfinished() : "");
+    return chain.unreadWarning(archive)
+        + chain.clockWarning(archive)
+        + (last ? archive.unfinished() : "");
   }
 
   /** A new data directory is made only after the download. */
@@ -148,7 +150,7 @@ public final class ArchiveRestore {
   public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
       throws CommandException {
     Path folder = Export.folderOfNew(file);
-    try (Archive archive = from.open()) {
+    try (Archive archive = from.openForCommand()) {
       Chain chain = Chain.find(archive, at);
       if (chain == null) {
         throw empty(archive);

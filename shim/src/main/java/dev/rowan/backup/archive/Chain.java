@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,11 @@ public record Chain(List<Point> points, long revision) {
         at.getRevision() > 0
             ? atRevision(archive, generations, at.getRevision())
             : atTime(archive, generations, Instant.ofEpochMilli(at.getTimeMs()));
+    for (Generation generation : generations) {
+      if (found == null || generation.number() >= found.generation().number()) {
+        generation.checkAnswered();
+      }
+    }
     if (found == null && archive.newest(generations) != null) {
       String moment =
           at.getRevision() > 0
@@ -138,6 +144,7 @@ public record Chain(List<Point> points, long revision) {
 
   /** Makes the error for a generation without a usable {@code ready}. */
   static IOException unusable(Archive archive, Generation generation) throws IOException {
+    generation.checkAnswered();
     ArchiveException damaged = damaged(archive, generation, null, generation.notReady());
     // The bucket may answer later.
     return generation.unreadable() instanceof BucketException cause
@@ -184,6 +191,15 @@ public record Chain(List<Point> points, long revision) {
     return before != null && before.time().isAfter(points.getFirst().time().plus(Point.SKEW_MAX))
         ? "the writer's clock has jumped, so times may be wrong: check the revision\n"
         : "";
+  }
+
+  /** Warns of later generations that cannot be read, and may have a moment too. */
+  String unreadWarning(Archive archive) throws BucketException {
+    return archive.generations().stream()
+        .filter(each -> each.number() > generation().number())
+        .filter(each -> each.complete() && each.ready() == null)
+        .map(each -> "a later generation was not considered: " + each.notReady() + "\n")
+        .collect(Collectors.joining());
   }
 
   /** Says what a listing shows to be missing; null if that is nothing. */

@@ -1,5 +1,6 @@
 package dev.rowan.backup.archive;
 
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Ready;
 import java.io.IOException;
 import java.time.Instant;
@@ -50,6 +51,13 @@ public record Generation(
     return !complete
         && !claims.contains(number())
         && all.stream().anyMatch(later -> later.ready != null && later.number() > number());
+  }
+
+  /** Fails if the bucket could not return {@code ready} for now, so that nothing is known. */
+  void checkAnswered() throws BucketException {
+    if (unreadable instanceof BucketException failure && failure.isTemporary()) {
+      throw failure;
+    }
   }
 
   /** Says why a generation without a usable {@code ready} cannot be restored. */

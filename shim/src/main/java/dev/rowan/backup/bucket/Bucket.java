@@ -12,6 +12,9 @@ public interface Bucket extends AutoCloseable {
   /** Creates the place for the objects if that is Rowan's job. */
   default void prepare() throws BucketException {}
 
+  /** Makes later calls wait for a server that throttles. A command has no next attempt. */
+  default void outlastThrottling() {}
+
   /** Where the disk that holds the objects is mounted; empty if there is none. */
   default String mountPoint() throws BucketException {
     return "";

@@ -5,8 +5,10 @@ import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.google.common.io.ByteSource;
 import dev.rowan.pem.PemFiles;
+import dev.rowan.proto.rowanpb.Entry;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -61,6 +64,13 @@ final class S3Bucket implements Bucket {
   @SuppressWarnings("deprecation")
   private static final HashFunction MD5 = Hashing.md5();
 
+  /** Calls in a row that a command repeats, each after the client's own retries and a pause. */
+  private static final int THROTTLED_MAX = 10;
+
+  private static final Duration THROTTLED_PAUSE = Duration.ofSeconds(2);
+
+  private final AtomicInteger throttled = new AtomicInteger();
+  private volatile boolean patient;
   private final BucketConfig.S3 config;
   private final String bucket;
   private final @Nullable ServerSideEncryption encryption;
@@ -134,7 +144,7 @@ final class S3Bucket implements Bucket {
     String key = config.prefix() + name;
     String what = "s3:" + permission + " on s3://" + bucket + "/" + key;
     try {
-      return call.with(client(), key);
+      return repeating(call, key);
     } catch (S3Exception e) {
       S3Answer answer = S3Answer.of(e);
       throw new BucketException(answer.explain(what, bucket), e, answer.kind());
@@ -144,6 +154,33 @@ final class S3Bucket implements Bucket {
       throw new BucketException(
           explain(String.valueOf(e.getMessage()), what), e, BucketException.Kind.TEMPORARY);
     }
+  }
+
+  private <T> T repeating(Call<T> call, String key) throws IOException {
+    while (true) {
+      try {
+        T result = call.with(client(), key);
+        throttled.set(0);
+        return result;
+      } catch (S3Exception e) {
+        if (!patient
+            || S3Answer.of(e).kind() != BucketException.Kind.TEMPORARY
+            || throttled.incrementAndGet() > THROTTLED_MAX) {
+          throw e;
+        }
+      }
+      try {
+        Thread.sleep(THROTTLED_PAUSE);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted");
+      }
+    }
+  }
+
+  @Override
+  public void outlastThrottling() {
+    patient = true;
   }
 
   private String explain(String error, String what) {

@@ -84,6 +84,9 @@ final class Archiver {
   /** Whether the wait for another writer was logged. Used by maintainGenerations. */
   private boolean waited;
 
+  /** Whether this process led at the last beat. Used by beat. */
+  private boolean led;
+
   private volatile boolean stopping;
   private final CompletableFuture<Void> examined = new CompletableFuture<>();
 
@@ -257,7 +260,10 @@ final class Archiver {
     if (stopping && !heartbeat.isHolding()) {
       return;
     }
-    if (!role.isLeading() && !isWriting()) {
+    // A former leader gets one period for its last segment, for which its disk may be stalled.
+    boolean ledBefore = led;
+    led = role.isLeading();
+    if (!led && !(ledBefore && isWriting())) {
       var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
     } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
       var _ =

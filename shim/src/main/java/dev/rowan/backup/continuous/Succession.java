@@ -57,8 +57,8 @@ final class Succession {
 
   private boolean begun;
 
-  /** Whether the operator has given up what the store lacks. That ends with the first claim. */
-  private boolean forced;
+  /** Whether the operator has given up what the store lacks. The note keeps that until a claim. */
+  private final boolean forced;
 
   Succession(Store store, Archive archive, long writer, WriterRole role) {
     this.shared = role.shared();
@@ -84,6 +84,10 @@ final class Succession {
         }
       }
       save(known, note.build());
+    }
+    if (!begun && forced) {
+      ArchiveNote known = ArchiveNotes.of(store.backupNotes(), opened.clusterId()).note();
+      save(known, known.toBuilder().setForced(true).build());
     }
     begun = true;
   }
@@ -121,7 +125,7 @@ final class Succession {
                       : ", and lacks what was archived after its restore",
                   ADVICE));
     }
-    if (forced
+    if (note.getForced()
         && Generation.writer(last.getGeneration()) != writer
         && (opened.revision() < last.getRevision()
             || (ofLast && newest != null && !continues(newest)))) {
@@ -316,8 +320,8 @@ final class Succession {
         with(note, writer, 0)
             .setUrl(archive.toString())
             .setMountPoint(archive.bucket().mountPoint())
+            .clearForced()
             .build());
-    forced = false;
   }
 
   /** Makes a writer the newest one of a note. */

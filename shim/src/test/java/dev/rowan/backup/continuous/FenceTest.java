@@ -7,6 +7,7 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.proto.rowanpb.Pulse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -14,6 +15,7 @@ import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -198,12 +200,33 @@ final class FenceTest extends BackedUpStores {
     }
     roles = _ -> new WriterRole(() -> true, true, 0, true);
 
+    Machine forced = start("survivor");
+    forced.kill(); // before the former writer has been silent for long enough
+    roles = _ -> new WriterRole(() -> true, true, 0);
+
     Machine survivor = open("survivor");
     survivor.put("new", "1");
     survivor.tick(5);
 
     assertThat(survivor.error(BackupTask.SNAPSHOT)).isNull();
     assertThat(restored(null)).isEqualTo(survivor.content());
+  }
+
+  @Test
+  void formerLeaderYieldsTheArchiveEvenIfItsLastSegmentHangs() throws Exception {
+    var leads = new AtomicBoolean(true);
+    roles = _ -> new WriterRole(leads::get, true, 0);
+    Machine former = start("a");
+    former.tick();
+
+    leads.set(false);
+    former.archiver.beat();
+    former.archiver.beat();
+
+    assertThat(former.archiver.isWriting()).isTrue();
+    try (Archive archive = archive().open()) {
+      assertThat(archive.pulse()).extracting(Pulse::getState).isEqualTo(Pulse.State.YIELDED);
+    }
   }
 
   /** Starts a store with three leased keys that expire one after the other, and stops it. */

@@ -3,9 +3,15 @@ package dev.rowan.backup.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
+import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.continuous.SimulatedS3.Refusal;
+import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.harness.Suite;
+import dev.rowan.proto.rowanpb.Moment;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -144,6 +150,35 @@ final class S3DialectsTest extends BackedUpStores {
                 : null;
 
     assertThat(restored(null)).isEqualTo(machine.content());
+  }
+
+  @Test
+  void commandOutlastsThrottledListings() throws Exception {
+    var _ = start("a");
+    var refused = new AtomicInteger(5);
+    s3.refusals = _ -> refused.getAndDecrement() > 0 ? new Refusal(429, "SlowDown") : null;
+
+    assertThat(ArchiveReport.list(archive())).contains("000001-");
+  }
+
+  @Test
+  void generationThatCannotBeReadIsNotSkippedSilently() throws Exception {
+    start("a").kill();
+    var _ = start("a");
+    Moment moment = time(now);
+
+    s3.refusals =
+        call -> call.name().matches("000002-.*/ready") ? new Refusal(429, "SlowDown") : null;
+    try (Archive archive = archive().open()) {
+      assertThatThrownBy(() -> Chain.find(archive, moment)).hasMessageContaining("429");
+      assertThatThrownBy(() -> Chain.find(archive, null)).hasMessageNotContaining("--at");
+    }
+
+    s3.refusals =
+        call -> call.name().matches("000002-.*/ready") ? new Refusal(403, "AccessDenied") : null;
+    var target = new ArchiveRestore.Target(disk("target"), null);
+    assertThat(ArchiveRestore.restore(archive(), moment, 0, target, Progress.IGNORED))
+        .contains("a later generation was not considered");
   }
 
   @Test
