@@ -93,9 +93,9 @@ public record Candidate(
     if (holdsOtherStore(other.clusterId)) {
       return Order.UNKNOWN; // a restore begins another store, whose epochs start again
     }
-    // A standby that was cut off doesn't know the later timeline IDs, and takes one of them again.
-    if (serves() && other.serves() && epochNumber() != other.epochNumber()) {
-      return order(Long.compare(epochNumber(), other.epochNumber()));
+    // A server with an earlier epoch lacks the later one's writes, however often it is promoted.
+    if (epoch != null && other.epoch != null && epoch.number() != other.epoch.number()) {
+      return order(Long.compare(epoch.number(), other.epoch.number()));
     }
     Timeline own = primary.timeline();
     if (numbered && other.numbered && own.lineage().equals(other.primary.timeline().lineage())) {
@@ -104,8 +104,8 @@ public record Candidate(
     if (epoch == null || other.epoch == null) {
       return epoch != null ? Order.NEWER : other.epoch != null ? Order.OLDER : Order.EQUAL;
     }
-    if (epoch.number() != other.epoch.number() || serves() == other.serves()) {
-      return order(Long.compare(epoch.number(), other.epoch.number()));
+    if (serves() == other.serves()) {
+      return Order.UNKNOWN;
     }
     if (serves()) {
       return other.follows(this) ? Order.SOURCE : Order.UNKNOWN;
@@ -116,10 +116,6 @@ public record Candidate(
   /** Whether the store's epoch began on this server. */
   private boolean serves() {
     return epoch != null && epoch.timeline().hasServerOf(primary.timeline());
-  }
-
-  private long epochNumber() {
-    return epoch == null ? 0 : epoch.number();
   }
 
   private static Order order(int comparison) {
