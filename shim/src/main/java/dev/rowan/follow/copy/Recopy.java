@@ -176,7 +176,7 @@ public final class Recopy {
           .addKeyValue("url", member)
           .addKeyValue("bytes", bytes)
           .log("copying the source again");
-      if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED, () -> isReplaced(member))) {
+      if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED, () -> hasFailed(member))) {
         throw new CommandException(member + " denies a snapshot");
       }
       write(snapshot, "the snapshot of " + member);
@@ -190,10 +190,10 @@ public final class Recopy {
     }
   }
 
-  /** Whether the poller has given a member up, and found another one that serves. */
-  private boolean isReplaced(Member member) {
+  /** Whether another connection serves, while the snapshot's leads elsewhere or doesn't answer. */
+  private boolean hasFailed(Member member) {
     Member inUse = source.ready(copy.ownership());
-    return inUse != null && !inUse.url().equals(member.url());
+    return inUse != null && (!inUse.url().equals(member.url()) || !member.answers().join());
   }
 
   private void write(TempFile snapshot, String name)

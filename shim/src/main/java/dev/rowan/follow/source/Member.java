@@ -279,7 +279,7 @@ public final class Member implements AutoCloseable {
   }
 
   /** Completes with whether the connection passes a {@link #probe}, or only needs a login. */
-  CompletableFuture<Boolean> answers() {
+  public CompletableFuture<Boolean> answers() {
     return probe().handle((_, failure) -> failure == null || needsLogin(failure));
   }
 

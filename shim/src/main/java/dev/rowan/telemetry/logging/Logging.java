@@ -45,6 +45,8 @@ public final class Logging {
           "io.grpc.netty.NettyServerStream",
           // A stack trace for each client that leaves while responses wait for it.
           "io.grpc.netty.NettyServerHandler",
+          // Each attempt to resolve a name. Rowan logs the failed call itself.
+          "io.grpc.internal.ManagedChannelImpl",
           // Each connection to a unix socket, because gRPC sets a TCP option on it.
           "io.netty.bootstrap.ServerBootstrap",
           // Each lost database connection. Rowan logs the outage itself.
