@@ -59,7 +59,7 @@ final class BatchCommit {
   private final OutageLog outage = new OutageLog("writes", System::nanoTime);
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
-  private volatile Expiries expiries = Expiries.NONE;
+  private volatile Expiries expiries;
   private volatile boolean stopping;
 
   /** The first failure since the last append, apart from a lack of space; null if there is none. */
@@ -81,6 +81,7 @@ final class BatchCommit {
     this.identity = identity;
     this.metrics = host.metrics();
     this.hostClock = host.clock();
+    this.expiries = Expiries.in(state.backupNotes());
   }
 
   /** Gives batches their times, which a history needs. */
@@ -223,13 +224,17 @@ final class BatchCommit {
         return;
       }
       List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
+      Expiries expired = expiries.plus(applier.expiries());
+      if (!expired.equals(expiries) && !state.backupNotes().isEmpty()) {
+        // After a crash, the backup must still tell these revisions from clients' writes.
+        pending.addMeta(expired.row(StoreState.BACKUP_BUCKET));
+      }
       if (pending.isEmpty()) {
         commitWithoutChanges(pending, applied);
       } else {
         append(pending, applied);
       }
-      Expiries before = expiries;
-      expiries = before.plus(applier.expiries());
+      expiries = expired;
       applier.count(metrics);
       responses.forEach(Runnable::run);
       applied.clear();

@@ -253,8 +253,7 @@ final class FenceTest extends BackedUpStores {
       spare.put("client", "of the spare");
     }
     spare.expireLeases();
-    spare.tick();
-    spare.kill();
+    spare.kill(); // before it has uploaded that
     spare = start("spare");
     spare.expireLeases();
     spare.tick();
