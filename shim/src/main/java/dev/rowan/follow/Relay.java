@@ -216,11 +216,10 @@ final class Relay implements AutoCloseable {
     Ownership ownership = copy.ownership();
     Ownership.Phase phase = ownership.getPhase();
     // A fenced source still renews leases. They would expire there after an abandoned switch.
+    boolean renews = call.command instanceof Command.LeaseKeepAlive;
     boolean relays =
-        phase == Ownership.Phase.FOLLOWING
-            || (phase == Ownership.Phase.SWITCHING
-                && call.command instanceof Command.LeaseKeepAlive);
-    Member member = relays ? source.ready(ownership) : null;
+        phase == Ownership.Phase.FOLLOWING || (phase == Ownership.Phase.SWITCHING && renews);
+    Member member = !relays ? null : renews ? source.renewing(ownership) : source.ready(ownership);
     if (relays && call.readsKeys() && keeper.isAlarmedByOthers()) {
       // Another store may have taken over, and the source would lack its writes.
       call.fail(EtcdError.CORRUPT.exception());

@@ -85,13 +85,18 @@ class SourcePollerTest {
               .build();
       try (var source = new Source(List.of(name), connector, LONG)) {
         Member first = source.candidate(ownership, LONG);
+        source.verified(first, ownership);
         named.set(other);
 
         try (Member _ = source.connectAgain(first, ownership)) {
           await().until(() -> source.chosen() == null);
         }
 
-        assertThat(source.candidate(ownership, LONG).etcd.endpoint()).isEqualTo(learned);
+        Member next = source.candidate(ownership, LONG);
+        assertThat(next.etcd.endpoint()).isEqualTo(learned);
+        assertThat(source.renewing(ownership)).as("until another is verified").isSameAs(first);
+        source.verified(next, ownership);
+        assertThat(source.renewing(ownership)).isSameAs(next);
       }
     }
   }

@@ -43,6 +43,10 @@ public final class Source implements AutoCloseable {
   private final Connector connector;
   private final Duration answerMax;
   private volatile @Nullable Choice choice;
+
+  /** The verified member that was given up last, until another one is verified. */
+  private volatile @Nullable Choice former;
+
   private boolean closed;
 
   /**
@@ -174,6 +178,7 @@ public final class Source implements AutoCloseable {
     Choice last = choice;
     if (last != null && last.member == member) {
       choice = new Choice(member, last.configured, last.clusterId, ownership.getTakeovers(), true);
+      forgetFormer();
     }
   }
 
@@ -190,9 +195,36 @@ public final class Source implements AutoCloseable {
 
   private void drop(@Nullable Choice last) {
     choice = null;
+    if (last != null && last.verified) {
+      forgetFormer();
+      former = last;
+      last.member.etcd.closeWhenIdle();
+    } else if (last != null) {
+      last.member.closeWhenIdle();
+    }
+  }
+
+  private void forgetFormer() {
+    Choice last = former;
+    former = null;
     if (last != null) {
       last.member.closeWhenIdle();
     }
+  }
+
+  /**
+   * The member for renewals: the verified one, or else the one before. While etcd applies a large
+   * deletion, no member answers a linearizable read, but leases are still renewed.
+   */
+  public @Nullable Member renewing(Ownership ownership) {
+    Member ready = ready(ownership);
+    Choice last = former;
+    return ready == null
+            && last != null
+            && last.takeovers == ownership.getTakeovers()
+            && last.clusterId == ownership.getSourceClusterId()
+        ? last.member
+        : ready;
   }
 
   /**
@@ -233,6 +265,7 @@ public final class Source implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    forgetFormer();
     Choice last = choice;
     if (last != null) {
       last.member.close();
