@@ -84,6 +84,9 @@ final class Archiver {
   /** Whether the wait for another writer was logged. Used by maintainGenerations. */
   private boolean waited;
 
+  /** Whether the next retention repeats the last one. Used by maintainGenerations. */
+  private boolean rechecking;
+
   /** Whether this process led at the last beat. Used by beat. */
   private boolean led;
 
@@ -470,9 +473,10 @@ final class Archiver {
               drills.deleteOld(archive.bucket(), expiry.kept());
               // If the bucket failed, the audit has no result.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
-              // After a deletion, the checks run again on what is left.
-
-              retention.after(expiry.kept().size() < before ? Duration.ZERO : pause);
+              // After a deletion, the checks run once more on what is left. MinIO keeps listing a
+              // deleted folder of a versioned bucket, so every pass may delete something.
+              rechecking = !rechecking && expiry.kept().size() < before;
+              retention.after(rechecking ? Duration.ZERO : pause);
             });
   }
 

@@ -35,6 +35,7 @@ final class Fence {
   private final Succession succession;
   private final Liveness liveness;
   private final long place;
+  private final boolean shared;
 
   /** Of the last attempt to claim. */
   private long number;
@@ -47,6 +48,7 @@ final class Fence {
     this.succession = new Succession(store, archive, heartbeat.writer, role);
     this.liveness = new Liveness(config, shared.clocks());
     this.place = role.place();
+    this.shared = role.shared();
   }
 
   /**
@@ -88,6 +90,14 @@ final class Fence {
             ? Liveness.Verdict.GONE
             : liveness.look(
                 archive, new Liveness.Asker(clusterId, place, notes.note().getSilent()));
+    if (writer == Liveness.Verdict.ALIVE
+        && shared
+        && claim != null
+        && claim.getClusterId() == clusterId) {
+      // Its end is noticed soon, because this isn't a refusal of the store.
+      throw new IOException(
+          "another instance of this store, or of a copy of it, still writes to " + archive);
+    }
     if (writer == Liveness.Verdict.ALIVE) {
       throw new ArchiveException(
           "another store that runs writes to "

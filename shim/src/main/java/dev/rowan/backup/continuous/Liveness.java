@@ -25,6 +25,9 @@ final class Liveness {
   /** Added to two pulses, for a slow bucket or a pause of the writer. */
   private static final Duration SLACK = Duration.ofSeconds(10);
 
+  /** A sign that has changed since an older look doesn't show that its writer still runs. */
+  private static final Duration RECENT = Archiver.FENCE_PERIOD.plus(SLACK);
+
   enum Verdict {
     /** It has given a sign since the last look. */
     ALIVE,
@@ -96,13 +99,17 @@ final class Liveness {
     String now = sign(archive, claims, pulse, pulseless);
     Duration period =
         claim == null || pulseless ? config.pulse() : Duration.ofMillis(claim.getPulseMs());
-    long passed = Math.min(clocks.millis() - lookedMillis, period.toMillis());
+    long elapsed = clocks.millis() - lookedMillis;
+    long passed = Math.min(elapsed, period.toMillis());
     lookedMillis = clocks.millis();
     sign = now;
 
     boolean same = now.equals(before);
     boolean alive =
-        before != null && !same && (pulse == null || pulse.getState() == Pulse.State.RUNS);
+        before != null
+            && !same
+            && elapsed <= RECENT.toMillis() + period.toMillis()
+            && (pulse == null || pulse.getState() == Pulse.State.RUNS);
     witnessed |= alive;
     if (now.equals(asker.silent) || isGone(asker, claims, claim, pulse)) {
       return Verdict.GONE;
