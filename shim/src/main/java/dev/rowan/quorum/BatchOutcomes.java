@@ -68,7 +68,7 @@ final class BatchOutcomes {
       boolean restored = position == Head.FILLED_POSITION && position == head.position();
       throw new OtherStoreException(
           restored
-              ? "it was restored from another file than the leader's. Restore every member from"
+              ? "it was restored from another file than the leader's, or with other flags. Restore every member from"
                   + " a copy of the same snapshot or directory"
               : "entry %d is for position %d (token %x), and here is position %d (token %x)"
                   .formatted(at.index(), position, token, head.position(), head.token()));

@@ -23,6 +23,8 @@ public final class KineEndpoint {
   /** A MySQL endpoint that names Rowan's default database explicitly. */
   private static final Pattern NAMED = Pattern.compile("[^/]/rowan([?&]|$)");
 
+  private static final String SQLITE = "sqlite://";
+
   private static final String MYSQL_SOCKET = "/var/run/mysqld/mysqld.sock";
 
   private KineEndpoint() {}
@@ -55,9 +57,7 @@ public final class KineEndpoint {
    * @param removed receives their names
    */
   public static String withoutUnsupported(String endpoint, Consumer<String> removed) {
-    return endpoint.startsWith("sqlite://")
-        ? SqliteUrl.withoutUnsupported(endpoint, removed)
-        : endpoint;
+    return endpoint.startsWith(SQLITE) ? SqliteUrl.withoutUnsupported(endpoint, removed) : endpoint;
   }
 
   /** Adds kine's default user, password and host to an endpoint that is only a scheme. */
@@ -90,6 +90,10 @@ public final class KineEndpoint {
         PostgresUrl url = new PostgresUrl(text.substring(text.indexOf("://") + "://".length()));
         String database = Objects.requireNonNullElse(url.databaseOfKine(), DEFAULT_DATABASE);
         yield database.equals(postgres.database()) ? postgres : postgres.in(database);
+      }
+      case Endpoint.Sqlite _ when text.startsWith(SQLITE) -> {
+        Path file = SqliteUrl.fileOfKine(text.substring(SQLITE.length()));
+        yield Files.exists(file) ? new Endpoint.Sqlite(file) : parsed;
       }
       case Endpoint.Sqlite _, Endpoint.Mysql _ -> parsed;
     };

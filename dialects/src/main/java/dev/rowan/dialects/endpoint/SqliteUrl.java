@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The rest of a {@code sqlite://} endpoint: a path, and options that kine accepts. */
@@ -60,6 +61,14 @@ final class SqliteUrl {
     String options = question < 0 ? "" : rest.substring(question + 1);
     Query.parse(SWITCHES.matcher(options).replaceAll("")).forEach(SqliteUrl::check);
     return new Endpoint.Sqlite(Path.of(Query.decode(path)));
+  }
+
+  /** The file that kine opens. Only after {@code file:} does it decode, and drop a fragment. */
+  static Path fileOfKine(String rest) {
+    Matcher uri = FILE.matcher(rest);
+    return uri.find()
+        ? Path.of(Query.decode(rest.substring(uri.end()).split("[?#]", -1)[0]))
+        : Path.of(rest.split("\\?", -1)[0]);
   }
 
   /**

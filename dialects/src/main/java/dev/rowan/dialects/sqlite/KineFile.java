@@ -238,7 +238,9 @@ public final class KineFile {
         return unchanged;
       }
     } catch (IOException | SQLException e) {
-      throw new LogException.Unavailable("moving the store into " + named + ": " + e, e);
+      boolean mounted = String.valueOf(e.getMessage()).endsWith("Device or resource busy");
+      String advice = mounted ? ". If only this file is mounted, mount its directory instead" : "";
+      throw new LogException.Unavailable("moving the store into " + named + ": " + e + advice, e);
     }
   }
 

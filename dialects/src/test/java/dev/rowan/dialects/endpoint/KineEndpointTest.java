@@ -2,7 +2,10 @@ package dev.rowan.dialects.endpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,5 +38,20 @@ final class KineEndpointTest {
   void aSchemeAloneHasKinesDefaults(String scheme, String endpoint) {
     assertThat(KineEndpoint.parse(scheme, Path.of(".")))
         .isEqualTo(Endpoint.parse(endpoint, Path.of(".")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DIR/a%20b.db?_journal=WAL, a%20b.db",
+    "file:DIR/a%20b.db, a b.db",
+    "file:DIR/s.db#x, s.db",
+    "DIR/only%20decoded.db, only decoded.db"
+  })
+  void fileIsTheOneThatKineHasWritten(String url, String name, @TempDir Path folder)
+      throws IOException {
+    Path file = Files.createFile(folder.resolve(name));
+
+    assertThat(KineEndpoint.parse("sqlite://" + url.replace("DIR", folder.toString()), folder))
+        .isEqualTo(new Endpoint.Sqlite(file));
   }
 }

@@ -96,7 +96,12 @@ public final class KineImport {
           to,
           StoreConfig.DEFAULTS.limits().requestBytesMax(),
           progress,
-          (revision, openedNanos) -> {});
+          (revision, openedNanos) -> {
+            if (revisionOf(from) != revision) {
+              LOG.warn(
+                  "a kine still writes, and the import lacks that. Stop it on every server, and import again");
+            }
+          });
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }

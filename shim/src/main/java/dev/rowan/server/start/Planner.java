@@ -251,7 +251,9 @@ final class Planner {
       return "it exists, and no other data has appeared";
     }
     return !(survey.source() instanceof Foreign source) || source.revision() == Foreign.UNKNOWN
-        ? "it was imported from " + origin.program() + ", whose data is gone or unreadable"
+        ? "it was imported from "
+            + origin.program()
+            + ", whose data cannot be checked for later writes"
         : "it was imported from " + origin.program() + ", which has no later writes";
   }
 

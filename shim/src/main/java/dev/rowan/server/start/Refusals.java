@@ -101,7 +101,9 @@ final class Refusals {
   }
 
   private String elsewhere(List<Finding> data) {
-    boolean mayBeginEmpty = flags.replacesKine() || survey.kineInFile() == null;
+    boolean mayBeginEmpty =
+        (flags.replacesKine() || survey.kineInFile() == null)
+            && data.stream().noneMatch(each -> each instanceof EtcdData etcd && isDenied(etcd));
     // No import works while its target is unusable.
     List<Finding> blocking = data.stream().filter(this::isUnreadableTarget).toList();
     String message =
@@ -116,9 +118,16 @@ final class Refusals {
     return message + (mayBeginEmpty ? OR_EMPTY : "");
   }
 
+  private static boolean isDenied(EtcdData etcd) {
+    return !Files.isExecutable(etcd.directory());
+  }
+
   /** Names data that an empty store would hide, and says how to use it. */
   private String hidden(Finding data) {
     return switch (data) {
+      case EtcdData etcd when isDenied(etcd) ->
+          "%s cannot be read, and may have a store or the data of an etcd.%s"
+              .formatted(etcd.directory(), owner(etcd.directory()));
       case EtcdData etcd ->
           "%s has the data of an etcd.%s To move it, %s"
               .formatted(etcd.directory(), owner(etcd.directory()), importing(etcd));
