@@ -50,6 +50,7 @@ import dev.rowan.store.watch.WatchedStore;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -144,7 +145,7 @@ final class StoreParts {
     Identity identity = role.identity();
     sequencer = new Sequencer(log, state, failover, identity, timeout, host);
     if (pruned != null) {
-      sequencer.keepIn(pruned);
+      sequencer.keepIn(pruned, Objects.requireNonNull(kept).keys()::keeps);
     }
     sharing =
         log instanceof SharedLog shared
@@ -183,6 +184,7 @@ final class StoreParts {
         new HashCalls(identity, index, log, compactionHashes, longTasks, threads.timer, timeout);
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
     history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
+    history.awaitBeforeReads(sequencer.repair()::await);
     history.markGaps(
         () -> FollowRows.gaps(state.ownership().committed().all().get(FollowRows.GAPS)));
     resources =

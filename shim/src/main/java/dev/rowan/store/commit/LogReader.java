@@ -169,7 +169,7 @@ final class LogReader {
   /**
    * @param continues whether the log must have all that this instance knows
    */
-  void reload(boolean continues) throws LogException {
+  private void reload(boolean continues) throws LogException {
     Reload reload = new Reload();
     Head read = revisionLog.load(reload);
     if (continues) {

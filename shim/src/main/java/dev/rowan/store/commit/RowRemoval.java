@@ -7,6 +7,7 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +22,32 @@ final class RowRemoval {
   /** Null if pruned rows are deleted. */
   private volatile @Nullable History history;
 
+  private volatile Predicate<byte[]> keptKeys = _ -> false;
+
   RowRemoval(LogUpkeep revisionLog, StoreState state, Metrics metrics) {
     this.revisionLog = revisionLog;
     this.state = state;
     this.metrics = metrics;
   }
 
-  /** Sets where pruned rows go. */
-  void keepIn(History kept) {
+  /** Sets where pruned rows go, and those of which keys. */
+  void keepIn(History kept, Predicate<byte[]> keys) {
     history = kept;
+    keptKeys = keys;
+  }
+
+  boolean keeps(byte[] key) {
+    return keptKeys.test(key);
+  }
+
+  /** Removes the first of some rows, and returns how many. */
+  int remove(long[] ids, long @Nullable [] ends) throws LogException {
+    History kept = history;
+    if (kept == null || ends == null) {
+      revisionLog.prune(ids);
+      return ids.length;
+    }
+    return ids.length > 0 ? kept.move(ids, ends) : 0;
   }
 
   /** Removes a part of the garbage from the log. */
@@ -37,14 +55,7 @@ final class RowRemoval {
       throws LogException {
     long started = System.nanoTime();
     long[] ids = garbage.ids(from, end);
-    long[] ends = garbage.ends(from, end);
-    History kept = history;
-    int removed = ids.length;
-    if (kept == null || ends == null) {
-      revisionLog.prune(ids);
-    } else if (ids.length > 0) {
-      removed = kept.move(ids, ends);
-    }
+    int removed = remove(ids, garbage.ends(from, end));
     int to = removed < ids.length ? from + removed : end;
     state.forget(garbage.keys(from, to), compactRevision);
     long tookNanos = System.nanoTime() - started;

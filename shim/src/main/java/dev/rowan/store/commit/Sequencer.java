@@ -34,6 +34,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,7 +71,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final LeaseGrace grace;
   private final BatchCommit commits;
   private final RowRemoval removal;
-  private final IndexCheck indexCheck;
+  private final IntSupplier serverChanges;
+  private final PruningRepair repair;
   private final OutageLog reads = new OutageLog("reads", System::nanoTime);
   private final Host host;
   private final long requestTimeoutNanos;
@@ -93,7 +96,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * @param to after the last of the garbage's units that it removed. Large rows take several steps
    */
   public record Pruned(int to, Duration took) {
-    /** Nothing was removed, because the index has been replaced, or must be checked first. */
+    /** Nothing was removed, because the index has been replaced, or a repair comes first. */
     public static final Pruned OUTDATED = new Pruned(-1, Duration.ZERO);
   }
 
@@ -116,9 +119,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.reader = new LogReader(revisionLog, state, failover);
     this.commits = new BatchCommit(revisionLog, state, reader, failover, grace, identity, host);
     this.removal = new RowRemoval(revisionLog, state, host.metrics());
-    this.indexCheck =
-        new IndexCheck(
-            revisionLog, state, failover == null ? () -> 0 : failover::serverChanges, host);
+    this.serverChanges = failover == null ? () -> 0 : failover::serverChanges;
+    this.repair =
+        new PruningRepair(revisionLog, state, removal, serverChanges, this::repairStep, host);
     this.host = host;
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.backlog = new Backlog(host.memory().queueBytes());
@@ -164,8 +167,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /** Keeps pruned rows, and the times of batches. Called before the start. */
-  public void keepIn(History history) {
-    removal.keepIn(history);
+  public void keepIn(History history, Predicate<byte[]> keys) {
+    removal.keepIn(history, keys);
     commits.storeTimes();
   }
 
@@ -359,7 +362,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       try {
         // Rows that were garbage may live in a restored backup.
         reader.checkContinues();
-        return reloads != reloads() || indexCheck.isDue()
+        return reloads != reloads() || repair.isDue()
             ? Pruned.OUTDATED
             : removal.prune(garbage, from, to, compactRevision);
       } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
@@ -369,18 +372,25 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     });
   }
 
-  /** Completes once the index knows all rows of the log, so that garbage may be looked for. */
-  public CompletableFuture<?> checkIndex() {
-    return indexCheck.run(() ->
-        runBetweenBatches(() -> {
-          reader.reload(true);
-          return head();
-        }));
+  private int repairStep(Task<Integer> step) throws InterruptedException {
+    return runAndAwait(
+        () -> {
+          reader.checkContinues();
+          return step.run();
+        },
+        Duration.ofNanos(requestTimeoutNanos));
   }
 
-  /** Changes whenever the index has been loaded again. */
+  public PruningRepair repair() {
+    return repair;
+  }
+
+  /**
+   * Changes whenever the index has been loaded again, or the server has changed. A pruning must
+   * begin again then, because its first steps may be lost.
+   */
   public int reloads() {
-    return state.reloads();
+    return state.reloads() + serverChanges.getAsInt();
   }
 
   /**
@@ -455,6 +465,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private void run() {
     try {
       while (!stopping) {
+        repair.startIfDue();
         Queued first = awaitWork();
         grace.workBegins();
         backlog.awaitMore();
@@ -590,6 +601,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   public void close() {
     stopping = true;
     commits.stopRetrying();
+    repair.close();
     forwarding.close();
     thread.interrupt();
     try {

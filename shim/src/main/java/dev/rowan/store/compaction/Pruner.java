@@ -312,7 +312,7 @@ public final class Pruner {
             .prune(garbage, from, to, pruningTo(), reloads)
             .whenComplete((pruned, failure) -> {
               if (Sequencer.Pruned.OUTDATED.equals(pruned)) {
-                beginAgain();
+                schedule(() -> pruneAfter(null), RETRY_AFTER);
               } else if (failure == null) {
                 continueAfter(garbage, from, pruned);
               } else {
@@ -320,14 +320,6 @@ public final class Pruner {
                 schedule(() -> prepare(garbage, from, System.nanoTime()), RETRY_AFTER);
               }
             });
-  }
-
-  private void beginAgain() {
-    var _ =
-        sequencer
-            .checkIndex()
-            .whenComplete((_, failure) ->
-                schedule(() -> pruneAfter(null), failure == null ? Duration.ZERO : RETRY_AFTER));
   }
 
   private void continueAfter(Garbage garbage, int from, Sequencer.Pruned pruned) {

@@ -66,6 +66,7 @@ public final class HistoryStore {
 
   private volatile KeyIndex index;
   private volatile Supplier<List<CopyGap>> gaps = List::of;
+  private volatile Completeness completeness = () -> {};
 
   /** The log from which to read the index again; null if a server keeps the index current. */
   private final @Nullable RevisionLog reloadFrom;
@@ -128,6 +129,15 @@ public final class HistoryStore {
     gaps = known;
   }
 
+  /** Waits until each row is in the index or in the history. */
+  public interface Completeness {
+    void await() throws LogException;
+  }
+
+  public void awaitBeforeReads(Completeness awaited) {
+    completeness = awaited;
+  }
+
   /** The gaps that lack changes after one revision, up to another. */
   private List<CopyGap> gapsBetween(long after, long through) {
     return gaps.get().stream()
@@ -181,6 +191,7 @@ public final class HistoryStore {
   }
 
   private <R> R attempt(Attempt<R> read) throws LogException {
+    completeness.await();
     for (int attempt = 1; ; attempt++) {
       try {
         return read.read(index.view());

@@ -100,7 +100,7 @@ public final class SmallStore implements AutoCloseable {
             Host.of(MemoryBudget.ofHeap(), fatal));
     state.publishTo((view, changes) -> listener.accept(view, changes));
     if (history != null) {
-      sequencer.keepIn(history);
+      sequencer.keepIn(history, _ -> true);
     }
     sequencer.start();
   }

@@ -1,0 +1,82 @@
+package dev.rowan.store.commit;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.CommitLog;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The rows of a log that an index has forgotten, with their ends. They were pruned, and a failover
+ * has taken that back. Used by one thread.
+ */
+final class ForgottenRows implements CommitLog.LoadVisitor {
+  private final KeyIndexView view;
+  private final Predicate<byte[]> kept;
+
+  /** The forgotten puts whose next change has not come yet, as indexes of {@link #ids}. */
+  private final Map<ByteString, Integer> open = new HashMap<>();
+
+  private long[] ids = new long[64];
+  private long[] ends = new long[64];
+  private int size;
+
+  /**
+   * @param kept whether a history keeps a key's rows
+   */
+  ForgottenRows(KeyIndexView view, Predicate<byte[]> kept) {
+    this.view = view;
+    this.kept = kept;
+  }
+
+  @Override
+  public void meta(MetaRow row) {}
+
+  @Override
+  public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
+    Integer before = open.isEmpty() ? null : open.remove(ByteString.copyFrom(key));
+    if (before != null) {
+      ends[before] = RowId.revision(id);
+    }
+    if (RowId.revision(id) > view.compactRevision()) {
+      return;
+    }
+    KeyEntry entry = view.get(key);
+    if (entry == null || !entry.keeps(id)) {
+      add(id, key, version == 0);
+    }
+  }
+
+  private void add(long id, byte[] key, boolean deletion) {
+    if (size == ids.length) {
+      ids = Arrays.copyOf(ids, 2 * size);
+      ends = Arrays.copyOf(ends, 2 * size);
+    }
+    ids[size] = id;
+    if (kept.test(key) && deletion) {
+      ends[size] = RowId.revision(id);
+    } else if (kept.test(key)) {
+      open.put(ByteString.copyFrom(key), size);
+    }
+    size++;
+  }
+
+  int size() {
+    return size;
+  }
+
+  /** Ascending, so that a key's deletion is removed after its puts. */
+  long[] ids(int from, int to) {
+    return Arrays.copyOfRange(ids, from, to);
+  }
+
+  /** As {@link History#move} takes them. */
+  long[] ends(int from, int to) {
+    return Arrays.copyOfRange(ends, from, to);
+  }
+}

@@ -1,0 +1,143 @@
+package dev.rowan.store.commit;
+
+import dev.rowan.dialects.CommitLog;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.host.Host;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats the pruning that a database has lost in a failover. The index has forgotten those rows.
+ * If only the deletion of such a key were pruned, the key would return at the next start, and the
+ * history lacks them meanwhile. So other pruning and reads of the history wait for the repair.
+ * Writes don't. Any thread.
+ */
+public final class PruningRepair {
+  private static final Logger LOG = LoggerFactory.getLogger(PruningRepair.class);
+
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  /** How long a read of the history waits. */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(5);
+
+  private final CommitLog log;
+  private final StoreState state;
+  private final RowRemoval removal;
+  private final IntSupplier serverChanges;
+  private final Steps steps;
+  private final Host host;
+
+  /** The server changes up to which the index knows all rows. */
+  private volatile int repaired;
+
+  private volatile CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+  private volatile @Nullable Thread thread;
+  private volatile boolean closed;
+
+  /** Runs a step between two batches, if the log continues what is known, and waits for it. */
+  interface Steps {
+    int run(Sequencer.Task<Integer> step) throws InterruptedException;
+  }
+
+  PruningRepair(
+      CommitLog log,
+      StoreState state,
+      RowRemoval removal,
+      IntSupplier serverChanges,
+      Steps steps,
+      Host host) {
+    this.log = log;
+    this.state = state;
+    this.removal = removal;
+    this.serverChanges = serverChanges;
+    this.steps = steps;
+    this.host = host;
+  }
+
+  boolean isDue() {
+    return repaired != serverChanges.getAsInt();
+  }
+
+  /** Starts the repair in the background if it is due. Called by the sequencer. */
+  void startIfDue() {
+    if (isDue() && running.isDone()) {
+      var done = new CompletableFuture<Void>();
+      running = done;
+      Thread started = host.named("rowan-pruning-repair", () -> run(done));
+      started.setDaemon(true); // it may wait for a database that hangs
+      thread = started;
+      started.start();
+    }
+  }
+
+  /** Waits a moment for the repair, and fails if it is still due. */
+  public void await() throws LogException {
+    if (isDue()) {
+      running.copy().completeOnTimeout(null, WAIT_MAX.toNanos(), TimeUnit.NANOSECONDS).join();
+    }
+    if (isDue()) {
+      throw new LogException.Unavailable(
+          "the history is being checked after a failover", new TimeoutException());
+    }
+  }
+
+  private void run(CompletableFuture<Void> done) {
+    try {
+      while (isDue() && !closed) {
+        try {
+          attempt();
+        } catch (LogException | RuntimeException e) {
+          LOG.debug("the repair of the pruning is tried again", e);
+          Thread.sleep(RETRY_AFTER);
+        }
+      }
+    } catch (InterruptedException e) {
+      LOG.trace("the store closes");
+    } finally {
+      done.complete(null);
+    }
+  }
+
+  private void attempt() throws LogException, InterruptedException {
+    int changes = serverChanges.getAsInt();
+    int reloads = state.reloads();
+    var rows = new ForgottenRows(state.index().view(), removal::keeps);
+    if (state.head().compactRevision() > 0) {
+      var _ = log.load(rows);
+    }
+    for (int done = 0; done < rows.size(); ) {
+      int from = done;
+      int to = Math.min(rows.size(), from + LogUpkeep.PRUNE_ROWS_MAX);
+      // After another failover, these rows may be current again.
+      int removed =
+          steps.run(() ->
+              changes == serverChanges.getAsInt() && reloads == state.reloads()
+                  ? removal.remove(rows.ids(from, to), rows.ends(from, to))
+                  : 0);
+      if (removed == 0) {
+        return;
+      }
+      done += removed;
+    }
+    repaired = changes;
+    if (rows.size() > 0) {
+      LOG.atInfo().addKeyValue("rows", rows.size()).log("pruned again what the database had lost");
+    }
+  }
+
+  void close() {
+    closed = true;
+    Thread started = thread;
+    if (started != null) {
+      started.interrupt();
+    }
+  }
+}

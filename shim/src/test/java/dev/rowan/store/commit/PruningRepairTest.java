@@ -1,0 +1,82 @@
+package dev.rowan.store.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.host.Host;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PruningRepairTest {
+  @TempDir Path folder;
+  private final AtomicInteger serverChanges = new AtomicInteger();
+  private final AtomicBoolean losesPruning = new AtomicBoolean(true);
+
+  /** The revisions 2 to 6: a twice, b, the deletion of b, and c. */
+  private SmallStore storeWithLostPruning() throws LogException {
+    RevisionLog file = Endpoint.parse("", folder).open(true);
+    var store =
+        new SmallStore(
+            ChangedLog.of((method, arguments) ->
+                method.getName().equals("prune") && losesPruning.get()
+                    ? null
+                    : method.invoke(file, arguments)));
+    store.put("a", "1");
+    store.put("a", "2");
+    store.put("b", "1");
+    store.delete("b");
+    store.put("c", "1");
+    store.compact(6);
+    store.prune(100);
+    losesPruning.set(false);
+    return store;
+  }
+
+  @Test
+  void forgottenRowsEndAtTheNextChangeOfTheirKey() throws LogException {
+    try (SmallStore store = storeWithLostPruning()) {
+      var rows = new ForgottenRows(store.view(), _ -> true);
+
+      var _ = store.log.load(rows);
+
+      assertThat(rows.ids(0, rows.size()))
+          .containsExactly(RowId.of(2, 0), RowId.of(4, 0), RowId.of(5, 0));
+      assertThat(rows.ends(0, rows.size())).containsExactly(3, 5, 5);
+    }
+  }
+
+  @Test
+  void lostPruningIsRepeatedAfterAChangeOfTheServer() throws LogException {
+    try (SmallStore store = storeWithLostPruning()) {
+      Host host = SmallStore.host();
+      var repair =
+          new PruningRepair(
+              store.log,
+              store.state,
+              new RowRemoval(store.log, store.state, host.metrics()),
+              serverChanges::get,
+              step -> SmallStore.await(store.sequencer.runBetweenBatches(step)),
+              host);
+      serverChanges.incrementAndGet();
+      assertThatThrownBy(repair::await).hasMessageContaining("after a failover");
+
+      repair.startIfDue();
+      await().until(() -> !repair.isDue());
+
+      long[] ids = LongStream.rangeClosed(2, 6).map(each -> RowId.of(each, 0)).toArray();
+      assertThat(store.log.rows(ids))
+          .map(Objects::nonNull)
+          .containsExactly(false, true, false, false, true);
+    }
+  }
+}
