@@ -294,7 +294,8 @@ final class Refusals {
             cluster.size(),
             restoringAll(etcd, flagsNameAll ? flaggedMembers() : stored),
             flagsNameOne
-                ? ". For one server instead, use this on one machine only: " + importingAlone(etcd)
+                ? ". For one server instead, use this only on the member that was stopped last: "
+                    + importingAlone(etcd)
                 : "");
   }
 
@@ -316,7 +317,7 @@ final class Refusals {
 
   /** The members of etcd have different files, and so would stores that are restored from them. */
   private String restoringAll(EtcdData etcd, String members) {
-    return "copy the directory of ONE stopped etcd member to COPY on every machine, and run: "
+    return "copy the directory of ONE stopped etcd member, the one that was stopped last, to COPY on every machine, and run: "
         + restoring("COPY" + walOption(etcd), members);
   }
 

@@ -117,6 +117,11 @@ public final class Startup {
     this.stopAsked = stopAsked;
     flags = StartFlags.of(config, member);
     surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
+    if (member == null
+        && config.endpoint() instanceof Endpoint.Sqlite(Path file)
+        && file.toString().equals(config.name() + ".rowan/" + Endpoint.DEFAULT_FILE)) {
+      surveyor.lookForStoreIn(new Endpoint.Sqlite(Path.of("default.rowan", Endpoint.DEFAULT_FILE)));
+    }
     lastServed = member == null ? LastServed.read(recordFile(config)) : null;
     if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {
       surveyor.foundVanished(lastServed);
@@ -339,6 +344,7 @@ public final class Startup {
           .log(
               "this user may not read the database in which version 0.1 kept its store. If there is a store, stop Rowan and grant access to it");
     }
+    warnOfOtherBackend(plan);
     if (plan instanceof Serve serve) {
       for (Foreign unused : serve.unused()) {
         LOG.atWarn()
@@ -363,6 +369,27 @@ public final class Startup {
           .addKeyValue("error", cause == null ? "" : Refusals.explain(cause, survey.endpoint()))
           .log(
               "the store cannot move into the file that --endpoint names, so backups of that file are outdated");
+    }
+  }
+
+  /** A change between a file and a database server is usually deliberate, so it is not refused. */
+  private void warnOfOtherBackend(Open plan) {
+    Path directory = requireNonNull(recordFile(config).toAbsolutePath().getParent());
+    Path file = directory.resolve(Endpoint.DEFAULT_FILE);
+    Path record = LastServed.file(config.endpoint(), directory);
+    if (plan.store() instanceof Endpoint.Server
+        && plan instanceof StartEmpty
+        && Files.exists(file)) {
+      LOG.atWarn()
+          .addKeyValue("file", file)
+          .log("the database starts empty, and this store is not used. rowan copy moves it");
+    } else if (plan.store() instanceof Endpoint.Sqlite
+        && config.stateDir() == null
+        && Files.exists(record)) {
+      LOG.atWarn()
+          .addKeyValue("record", record)
+          .log(
+              "this server has used a database before, and now serves a file. Check --endpoint, or delete the record");
     }
   }
 

@@ -51,6 +51,7 @@ final class Surveyor {
   private final Endpoint.@Nullable Server formerDatabase;
 
   private @Nullable LastServed vanished;
+  private @Nullable Endpoint unnamed;
   private boolean archiveEmpty;
   private @Nullable LogException moveFailure;
 
@@ -76,6 +77,11 @@ final class Surveyor {
   /** The database that version 0.1 would have used, if this user may not look into it. */
   @Nullable Endpoint deniedDatabase() {
     return formerDatabase != null && formerDatabase.deniesAccess() ? formerDatabase : null;
+  }
+
+  /** Names the store that this server had before it got a name. */
+  void lookForStoreIn(Endpoint location) {
+    unnamed = location;
   }
 
   void foundVanished(LastServed record) {
@@ -221,6 +227,9 @@ final class Surveyor {
       }
     }
     if (empty) {
+      if (unnamed != null) {
+        addIfStore(found, unnamed);
+      }
       addImported(found, own.file());
       addRemains(found, own.file());
     }
