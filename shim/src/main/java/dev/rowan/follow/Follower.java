@@ -26,6 +26,7 @@ import dev.rowan.follow.takeover.Switch;
 import dev.rowan.follow.takeover.TakeoverService;
 import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
@@ -73,6 +74,10 @@ public final class Follower implements Upstream, AutoCloseable {
   private final Recopy recopy;
   private final Timing timing;
   private final CallGate leaderGate;
+
+  /** etcd's client requires a leader for renewals, which need only the source and not the copy. */
+  private final CallGate leaseGate;
+
   private final CallGate loginGate;
   private final Relay relay;
   private final TakeoverService service;
@@ -134,6 +139,7 @@ public final class Follower implements Upstream, AutoCloseable {
     keeper = new SourceKeeper(copy, source, lag, timing, keeping);
     former = new FormerSource(copy, source, timing);
     leaderGate = CallGate.requiringLeader(this::hasLeader);
+    leaseGate = CallGate.requiringLeader(this::reachesSource);
     loginGate = CallGate.forAllCalls(this::mayServe, EtcdError.USER_EMPTY);
     relay = new Relay(copy, source, relayed, keeper, polling::wake, timing, host.memory());
     service =
@@ -192,6 +198,7 @@ public final class Follower implements Upstream, AutoCloseable {
 
   private void checkGates() {
     leaderGate.check();
+    leaseGate.check();
     loginGate.check();
   }
 
@@ -199,7 +206,12 @@ public final class Follower implements Upstream, AutoCloseable {
   public ServerServiceDefinition guard(ServerServiceDefinition guarded) {
     return guarded.getServiceDescriptor().getName().equals(TakeoverGrpc.SERVICE_NAME)
         ? guarded
-        : ServerInterceptors.interceptForward(guarded, loginGate, leaderGate);
+        : ServerInterceptors.interceptForward(
+            guarded,
+            loginGate,
+            guarded.getServiceDescriptor().getName().equals(LeaseGrpc.SERVICE_NAME)
+                ? leaseGate
+                : leaderGate);
   }
 
   private boolean mayServe() {
@@ -209,8 +221,11 @@ public final class Follower implements Upstream, AutoCloseable {
 
   @Override
   public boolean hasLeader() {
-    return !FollowRows.follows(copy.ownership())
-        || (!poller.isLeaderless() && mayServe() && !recopy.isFailing());
+    return reachesSource() && !(FollowRows.follows(copy.ownership()) && recopy.isFailing());
+  }
+
+  private boolean reachesSource() {
+    return !FollowRows.follows(copy.ownership()) || (!poller.isLeaderless() && mayServe());
   }
 
   @Override

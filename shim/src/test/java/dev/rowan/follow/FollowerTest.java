@@ -34,6 +34,7 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -583,6 +584,15 @@ class FollowerTest {
                 && follower.state().getRecopying());
     assertThat(page(follower, "/readyz")).contains("no leader");
     assertThat(follower.get("a")).containsExactly("2");
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    assertThat(
+            LeaseGrpc.newBlockingStub(follower.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesList())
+        .as("calls about leases that require a leader")
+        .isEmpty();
     Files.move(folder.resolve("moved"), folder.resolve("source"));
     await()
         .until(

@@ -54,6 +54,7 @@ public final class SourcePoller {
   private long tookNanos;
 
   private Deadline renewalsCheck;
+  private Deadline nextSearch;
   private long takeovers;
   private @Nullable Member announced;
   private volatile boolean leaderless;
@@ -67,6 +68,7 @@ public final class SourcePoller {
     this.home = home;
     this.loop = loop;
     renewalsCheck = timing.clock().after(timing.poll());
+    nextSearch = renewalsCheck;
   }
 
   /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
@@ -203,7 +205,6 @@ public final class SourcePoller {
       takeovers = ownership.getTakeovers();
       compactRevision = -1;
     }
-    member.checkReachable();
     long known = copy.revision();
     Member.Position position =
         member.within(atMost).position(Math.max(compactRevision, copy.compactRevision()));
@@ -221,6 +222,10 @@ public final class SourcePoller {
       member.within(atMost).checkRenewals();
     }
     source.verified(member, ownership);
+    if (member.rejectsNewConnections() && nextSearch.hasPassed()) {
+      nextSearch = timing.clock().after(timing.poll());
+      source.replaceIfPossible(member, ownership);
+    }
     if (member != announced) {
       announced = member;
       log.atInfo().addKeyValue("url", member).log("following a member of the source");

@@ -116,7 +116,7 @@ public final class Member implements AutoCloseable {
 
   /** A member with a single connection. */
   public Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
-    this(etcd, clusterId, answerMax, new Renewals(() -> etcd));
+    this(etcd, clusterId, answerMax, new Renewals(() -> etcd, etcd));
   }
 
   Member(LiveEtcd etcd, long clusterId, Duration answerMax, Renewals renewals) {
@@ -283,11 +283,14 @@ public final class Member implements AutoCloseable {
     return probe().handle((_, failure) -> failure == null || needsLogin(failure));
   }
 
-  /** Fails if new connections for renewals don't answer, as when the URL's name has moved. */
-  public void checkReachable() {
-    if (renewals.connections.keepFailing()) {
-      throw Status.UNAVAILABLE.withDescription("new connections fail").asRuntimeException();
-    }
+  /** Whether new connections for renewals don't answer, as when the URL's name has moved. */
+  public boolean rejectsNewConnections() {
+    return renewals.connections.keepFailing();
+  }
+
+  /** Limits renewals to the connections that are open. Nobody checks new ones any more. */
+  void openNoConnection() {
+    renewals.connections.openNoMore();
   }
 
   /** Replaces the connections for renewals that don't answer in time. Doesn't block. */

@@ -30,6 +30,7 @@ final class RenewalConnections implements AutoCloseable {
   private static final int FAILED_MAX = 2;
 
   private final Supplier<LiveEtcd> connect;
+  private final LiveEtcd fallback;
 
   /** The open streams of each connection. Guarded by this. */
   private final Map<LiveEtcd, Integer> streams = new LinkedHashMap<>();
@@ -43,19 +44,24 @@ final class RenewalConnections implements AutoCloseable {
   private final AtomicInteger failed = new AtomicInteger();
 
   private volatile @Nullable Function<LiveEtcd, CompletableFuture<Boolean>> probe;
+  private volatile boolean opensMore = true;
   private boolean closed;
 
   /**
    * @param connect throws {@link StatusRuntimeException} if it fails
+   * @param fallback the member's first connection, for use while new ones fail
    */
-  RenewalConnections(Supplier<LiveEtcd> connect) {
+  RenewalConnections(Supplier<LiveEtcd> connect, LiveEtcd fallback) {
     this.connect = connect;
+    this.fallback = fallback;
   }
 
   /** Reserves a stream, or throws {@link StatusRuntimeException}. */
   LiveEtcd reserve() {
+    // gRPC would connect again by itself, and the name may lead to this very server by now.
+    proven.stream().filter(each -> !each.isConnected()).toList().forEach(this::drop);
     LiveEtcd connection = reserveStream();
-    if (!proven.contains(connection)) {
+    if (connection != fallback && !proven.contains(connection)) {
       check(connection);
     }
     return connection;
@@ -70,9 +76,20 @@ final class RenewalConnections implements AutoCloseable {
             .filter(each -> each.getValue() < STREAMS_MAX)
             .map(Map.Entry::getKey)
             .findFirst()
-            .orElseGet(connect);
+            .orElse(null);
+    if (connection == null && !opensMore) {
+      throw Status.UNAVAILABLE.withDescription("the member was given up").asRuntimeException();
+    }
+    if (connection == null && keepFailing() && fallback.isConnected()) {
+      return fallback;
+    }
+    connection = connection == null ? connect.get() : connection;
     streams.merge(connection, 1, Integer::sum);
     return connection;
+  }
+
+  void openNoMore() {
+    opensMore = false;
   }
 
   synchronized void release(LiveEtcd connection) {

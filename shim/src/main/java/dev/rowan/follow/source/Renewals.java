@@ -50,8 +50,8 @@ final class Renewals {
   private volatile boolean keepsOpen;
   private volatile boolean closed;
 
-  Renewals(Supplier<LiveEtcd> connect) {
-    connections = new RenewalConnections(connect);
+  Renewals(Supplier<LiveEtcd> connect, LiveEtcd fallback) {
+    connections = new RenewalConnections(connect, fallback);
   }
 
   /** Notes that the member is no proxy. */

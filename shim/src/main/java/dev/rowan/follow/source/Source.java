@@ -5,6 +5,7 @@ import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Ownership;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,14 +17,19 @@ import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The members of the source, and the one that is in use. A member gets writes only after it has
  * answered as a member of the expected cluster. Any thread; only {@link #candidate} may block.
  */
 public final class Source implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Source.class);
+
   /** The configured members are asked alone for this part of the time for an answer. */
   private static final int HEAD_START_PART = 6;
 
@@ -47,6 +53,7 @@ public final class Source implements AutoCloseable {
   /** The verified member that was given up last, until another one is verified. */
   private volatile @Nullable Choice former;
 
+  private final AtomicBoolean searching = new AtomicBoolean();
   private boolean closed;
 
   /**
@@ -70,7 +77,8 @@ public final class Source implements AutoCloseable {
 
   /** Prepares a connection that belongs to the caller. */
   public Member connect(URI url, long clusterId) {
-    return new Member(open(url), clusterId, answerMax, new Renewals(() -> open(url)));
+    LiveEtcd first = open(url);
+    return new Member(first, clusterId, answerMax, new Renewals(() -> open(url), first));
   }
 
   private LiveEtcd open(URI url) {
@@ -198,6 +206,7 @@ public final class Source implements AutoCloseable {
     if (last != null && last.verified) {
       forgetFormer();
       former = last;
+      last.member.openNoConnection();
       last.member.etcd.closeWhenIdle();
     } else if (last != null) {
       last.member.closeWhenIdle();
@@ -229,8 +238,8 @@ public final class Source implements AutoCloseable {
 
   /**
    * Another connection to a member, so that a large transfer doesn't delay the short calls. If it
-   * doesn't answer, the member is given up: its URL may lead elsewhere by now, although the first
-   * connection still works.
+   * doesn't answer, another member is looked for: its URL may lead elsewhere by now, although the
+   * first connection still works.
    */
   public Member connectAgain(Member member, Ownership ownership) {
     Member again = connect(member.etcd.endpoint(), ownership.getSourceClusterId());
@@ -239,10 +248,32 @@ public final class Source implements AutoCloseable {
             .answers()
             .thenAccept(answers -> {
               if (!answers) {
-                failed(member);
+                replaceIfPossible(member, ownership);
               }
             });
     return again;
+  }
+
+  /**
+   * Gives a member up once a new connection to any member has answered. Until then its open
+   * connection may be the only one, as while DNS is down. Doesn't block.
+   */
+  public void replaceIfPossible(Member member, Ownership ownership) {
+    if (chosen() == member && searching.compareAndSet(false, true)) {
+      Thread.ofVirtual().name("rowan-follow-search").start(() -> search(member, ownership));
+    }
+  }
+
+  private void search(Member member, Ownership ownership) {
+    try {
+      firstServing(urls(ownership), ownership.getSourceClusterId(), answerMax).close();
+      log.atInfo().addKeyValue("url", member).log("new connections to this member fail");
+      failed(member);
+    } catch (StatusRuntimeException | SourceLost | InterruptedException e) {
+      log.debug("no new connection to the source works", e);
+    } finally {
+      searching.set(false);
+    }
   }
 
   /** The member in use, even if it has not answered yet; null if there is none. */

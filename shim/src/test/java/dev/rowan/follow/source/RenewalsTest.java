@@ -1,6 +1,7 @@
 package dev.rowan.follow.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -10,6 +11,7 @@ import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.Context;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -37,6 +39,7 @@ class RenewalsTest {
   private final AtomicInteger openStreams = new AtomicInteger();
   private Server server;
   private final AtomicInteger connections = new AtomicInteger();
+  private LiveEtcd fallback;
   private Renewals renewals;
 
   private final class Leases extends LeaseGrpc.LeaseImplBase {
@@ -80,17 +83,21 @@ class RenewalsTest {
             .start();
     var source =
         new LiveSource(URI.create("http://member:1"), null, null, null, null, ByteString.EMPTY);
+    fallback = LiveEtcd.over(source, InProcessChannelBuilder.forName(name).build());
     renewals =
-        new Renewals(() -> {
-          connections.incrementAndGet();
-          return LiveEtcd.over(source, InProcessChannelBuilder.forName(name).build());
-        });
+        new Renewals(
+            () -> {
+              connections.incrementAndGet();
+              return LiveEtcd.over(source, InProcessChannelBuilder.forName(name).build());
+            },
+            fallback);
     renewals.keepStreamsOpen();
   }
 
   @AfterEach
   void disconnect() {
     renewals.close();
+    fallback.close();
     server.shutdownNow();
   }
 
@@ -173,5 +180,27 @@ class RenewalsTest {
     }
 
     assertThat(failing).containsExactly(false, false, false, true);
+  }
+
+  @Test
+  void membersFirstConnectionCarriesRenewalsWhileNewOnesFail() {
+    assertThatThrownBy(() -> fallback.range(RangeRequest.getDefaultInstance()))
+        .hasMessageContaining("UNIMPLEMENTED");
+    renewals.connections.check(_ -> CompletableFuture.completedFuture(false));
+    var _ = renewals.connections.reserve();
+    var _ = renewals.connections.reserve();
+
+    try (var client = Context.ROOT.withCancellation()) {
+      assertThat(renew(client, 1).join().getID()).isOne();
+    }
+    assertThat(connections).hasValue(2);
+  }
+
+  @Test
+  void memberThatWasGivenUpOpensNoConnection() {
+    renewals.connections.openNoMore();
+
+    assertThat(renew(Context.ROOT, 1)).isCompletedExceptionally();
+    assertThat(connections).hasValue(0);
   }
 }
