@@ -379,10 +379,15 @@ public final class Store implements AutoCloseable {
             : LinearizableRead.of(() -> upstream.whenCurrent(read), read::reject));
   }
 
+  /** Whether nothing could be committed for some seconds. */
+  public boolean isStalled() {
+    return parts.cluster.isStalled() || parts.sequencer.isStalled();
+  }
+
   /** As {@link #whenLinearizable}, for health checks. They also fail while nothing commits. */
   public void whenHealthy(LinearizableRead read) {
     Upstream upstream = parts.upstream;
-    if (parts.cluster.isStalled() || parts.sequencer.isStalled()) {
+    if (isStalled()) {
       read.reject(EtcdError.TIMED_OUT.exception());
     } else if (upstream != null && !upstream.hasLeader()) {
       read.reject(EtcdError.NO_LEADER.exception());

@@ -265,7 +265,8 @@ final class Archiver {
     }
     // A former leader gets one period for its last segment, for which its disk may be stalled.
     boolean ledBefore = led;
-    led = role.isLeading();
+    // An instance without its database can't learn that another one leads.
+    led = role.isLeading() && !(role.shared() && store.isStalled());
     if (!led && !(ledBefore && isWriting())) {
       var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
     } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
