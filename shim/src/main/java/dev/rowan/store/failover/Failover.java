@@ -252,6 +252,9 @@ public final class Failover {
   private void setMissing(boolean value) {
     if (missing != value) {
       missing = value;
+      if (!value) {
+        serverChanges.incrementAndGet(); // MySQL doesn't show a restart
+      }
       missingChanged.run();
     }
   }
@@ -350,7 +353,7 @@ public final class Failover {
     return rows.skippedPast(since.revision());
   }
 
-  /** How often the database server was restarted or replaced. Any thread. */
+  /** How often the database server may have been restarted or replaced. Any thread. */
   public int serverChanges() {
     return serverChanges.get();
   }
