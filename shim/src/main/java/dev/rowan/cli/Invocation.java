@@ -72,7 +72,12 @@ public sealed interface Invocation {
   record KineImportJob(Endpoint from, Endpoint to) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
-      return KineImport.read(from, to, progress).text("imported") + KineImport.BACKUPS + "\n";
+      RestoreReport report = KineImport.read(from, to, progress);
+      String note =
+          KineImport.stillWrites(from, report)
+              ? "WARNING: a kine still writes, and the import lacks that. Stop it on every server, and import again"
+              : KineImport.BACKUPS;
+      return report.text("imported") + note + "\n";
     }
   }
 

@@ -96,12 +96,7 @@ public final class KineImport {
           to,
           StoreConfig.DEFAULTS.limits().requestBytesMax(),
           progress,
-          (revision, openedNanos) -> {
-            if (revisionOf(from) != revision) {
-              LOG.warn(
-                  "a kine still writes, and the import lacks that. Stop it on every server, and import again");
-            }
-          });
+          (revision, openedNanos) -> {});
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
@@ -124,6 +119,18 @@ public final class KineImport {
                 "a kine still writes to " + from + ": stop it, and start Rowan again");
           }
         });
+  }
+
+  /** Whether a kine has written since an import. A database server may have several. */
+  public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
+    if (kine instanceof Endpoint.Server) {
+      pause(QUIET);
+    }
+    try {
+      return revisionOf(kine) != imported.head().revision();
+    } catch (LogException e) {
+      return false; // the import itself has succeeded
+    }
   }
 
   private static void pause(Duration time) throws CommandException {

@@ -174,6 +174,18 @@ class KineImportTest {
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());
   }
 
+  @Test
+  void writeAfterAnImportIsNoticed() throws Exception {
+    makeTable();
+    write(1);
+    RestoreReport imported = KineImport.read(kine(), target(), Progress.IGNORED);
+    assertThat(KineImport.stillWrites(kine(), imported)).isFalse();
+
+    write(2);
+
+    assertThat(KineImport.stillWrites(kine(), imported)).isTrue();
+  }
+
   private void write(long id) {
     try {
       row(id, "/" + id, true, false, 0, 0);
