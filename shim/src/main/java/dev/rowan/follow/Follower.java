@@ -139,9 +139,9 @@ public final class Follower implements Upstream, AutoCloseable {
     keeper = new SourceKeeper(copy, source, lag, timing, keeping);
     former = new FormerSource(copy, source, timing);
     leaderGate = CallGate.requiringLeader(this::hasLeader);
-    leaseGate = CallGate.requiringLeader(this::reachesSource);
     loginGate = CallGate.forAllCalls(this::mayServe, EtcdError.USER_EMPTY);
     relay = new Relay(copy, source, relayed, keeper, polling::wake, timing, host.memory());
+    leaseGate = CallGate.requiringLeader(() -> reachesSource() || relay.isRenewing());
     service =
         new TakeoverService(new Switch(copy, source, lag, directWrites, copier, timing), host);
     loops.put(polling, poller::step);

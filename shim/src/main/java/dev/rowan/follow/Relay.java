@@ -44,6 +44,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +81,7 @@ final class Relay implements AutoCloseable {
   private final SourceKeeper keeper;
   private final Runnable askSource;
   private final Timing timing;
+  private volatile @Nullable Deadline renewing;
   private final MemoryBudget memory;
   private final Set<Call<?>> unanswered = ConcurrentHashMap.newKeySet();
   private final AtomicLong bytes = new AtomicLong();
@@ -296,6 +298,12 @@ final class Relay implements AutoCloseable {
     released.forEach(this::route);
   }
 
+  /** Whether the source has answered a renewal in the last seconds. Any thread. */
+  boolean isRenewing() {
+    Deadline until = renewing;
+    return until != null && !until.hasPassed();
+  }
+
   private <R> void send(Call<R> call, Member member, Ownership under) {
     if (call.command instanceof Command.LeaseKeepAlive(LeaseKeepAliveRequest renewal)) {
       relayed.addRenewal(renewal.getID());
@@ -308,6 +316,9 @@ final class Relay implements AutoCloseable {
         Replies.of(
             response -> {
               if (member.isOfSource(header(response))) {
+                if (response instanceof LeaseKeepAliveResponse) {
+                  renewing = timing.clock().after(timing.answerMax().multipliedBy(2));
+                }
                 if (changesKeys(response)) {
                   relayed.add(header(response).getRevision());
                 }
