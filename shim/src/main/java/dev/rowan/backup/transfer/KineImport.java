@@ -32,6 +32,9 @@ public final class KineImport {
   /** kube-apiserver's controllers write every two seconds. */
   private static final Duration QUIET = Duration.ofSeconds(3);
 
+  /** Another kine on a database server may have only a kube-apiserver, which renews its lease. */
+  private static final Duration QUIET_WITH_LEASES = Duration.ofSeconds(11);
+
   /** The warning after an import that leaves kine's table where it is. */
   public static final String BACKUPS =
       "kine's table is no longer updated: a job that backs up only that table must now back up"
@@ -92,11 +95,7 @@ public final class KineImport {
       throws CommandException {
     try {
       return read(
-          from,
-          to,
-          StoreConfig.DEFAULTS.limits().requestBytesMax(),
-          progress,
-          (revision, openedNanos) -> {});
+          from, to, StoreConfig.DEFAULTS.limits().requestBytesMax(), progress, (_, _, _) -> {});
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
@@ -112,11 +111,14 @@ public final class KineImport {
         to,
         requestBytesMax,
         Progress.IGNORED,
-        (revision, openedNanos) -> {
-          pause(QUIET.minusNanos(System.nanoTime() - openedNanos));
+        (revision, leased, openedNanos) -> {
+          Duration quiet = leased && from instanceof Endpoint.Server ? QUIET_WITH_LEASES : QUIET;
+          pause(quiet.minusNanos(System.nanoTime() - openedNanos));
           if (revisionOf(from) != revision) {
             throw new CommandException(
-                "a kine still writes to " + from + ": stop it, and start Rowan again");
+                "a kine still writes to "
+                    + from
+                    + ": stop every kine on it, and start Rowan again");
           }
         });
   }
@@ -147,9 +149,11 @@ public final class KineImport {
     /**
      * Checks the source.
      *
+     * @param leased whether any key has a lease
      * @param openedNanos when the table was read first, in {@link System#nanoTime}
      */
-    void check(long revision, long openedNanos) throws LogException, CommandException;
+    void check(long revision, boolean leased, long openedNanos)
+        throws LogException, CommandException;
   }
 
   private static RestoreReport read(
@@ -162,9 +166,10 @@ public final class KineImport {
     try (RestoreTarget target = RestoreTarget.open(to)) {
       target.limitRequests(requestBytesMax);
       long opened = System.nanoTime();
-      long revision = copy(from, target, progress);
+      Set<Long> leases = new TreeSet<>();
+      long revision = copy(from, target, leases, progress);
       target.add(origin(from, revision, revision).row());
-      lastCheck.check(revision, opened);
+      lastCheck.check(revision, !leases.isEmpty(), opened);
       return target.finish(revision, revision);
     }
   }
@@ -175,11 +180,10 @@ public final class KineImport {
     }
   }
 
-  /** Returns kine's revision. */
-  private static long copy(Endpoint from, RestoreTarget target, Progress progress)
+  /** Returns kine's revision, and collects the leases. */
+  private static long copy(Endpoint from, RestoreTarget target, Set<Long> leases, Progress progress)
       throws LogException {
     try (KineTable table = from.openKine()) {
-      Set<Long> leases = new TreeSet<>();
       table.rows(row -> {
         target.add(row);
         if (row.leaseId() != 0) {
