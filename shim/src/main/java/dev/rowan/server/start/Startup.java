@@ -117,10 +117,12 @@ public final class Startup {
     this.stopAsked = stopAsked;
     flags = StartFlags.of(config, member);
     surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
-    if (member == null
-        && config.endpoint() instanceof Endpoint.Sqlite(Path file)
-        && file.toString().equals(config.name() + ".rowan/" + Endpoint.DEFAULT_FILE)) {
-      surveyor.lookForStoreIn(new Endpoint.Sqlite(Path.of("default.rowan", Endpoint.DEFAULT_FILE)));
+    if (member == null && config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
+      Path directory = config.endpoint().spoolFolder();
+      if (file.endsWith(Endpoint.DEFAULT_FILE)
+          && String.valueOf(directory.getFileName()).equals(config.name() + ".rowan")) {
+        surveyor.lookForStoreIn(Endpoint.parse("", directory.resolveSibling("default.rowan")));
+      }
     }
     lastServed = member == null ? LastServed.read(recordFile(config)) : null;
     if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {

@@ -257,6 +257,17 @@ class RefusalsTest {
   }
 
   @Test
+  void newNameDoesNotHideTheStoreOfTheDefaultName() throws Exception {
+    Path unnamed = data.resolveSibling("default.rowan");
+    try (SmallStore store = new SmallStore(unnamed)) {
+      store.put("a", "1");
+    }
+
+    assertThat(refusal(single(data.resolveSibling("one.rowan"), "--name=one")))
+        .startsWith(unnamed.resolve("rowan.db") + " has a store already");
+  }
+
+  @Test
   void memberThatGotNoWriteNoticesLaterWritesOfEtcdAndCanBeRestoredAgain() throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     String restore =
