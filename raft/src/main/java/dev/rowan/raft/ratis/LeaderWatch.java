@@ -20,6 +20,10 @@ final class LeaderWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
   private static final int STALLED_ELECTIONS = 5;
 
+  /** A busy machine may delay a flush by this much. */
+  private static final Duration SLOW_MIN = Duration.ofSeconds(1);
+
+  private final SlowFlushes slowFlushes;
   private final Leadership leadership;
   private final Duration election;
   private long flushed = -1;
@@ -36,6 +40,7 @@ final class LeaderWatch {
   LeaderWatch(Leadership leadership, Duration election) {
     this.leadership = leadership;
     this.election = election;
+    slowFlushes = new SlowFlushes(election.compareTo(SLOW_MIN) > 0 ? election : SLOW_MIN);
   }
 
   /** Whether entries have waited for the disk for several election timeouts. */
@@ -60,7 +65,12 @@ final class LeaderWatch {
             .filter(other -> other.sinceContact().compareTo(election.multipliedBy(2)) <= 0)
             .collect(Collectors.toMap(PeerProgress::peerId, PeerProgress::matchIndex));
     Members members = leadership.members();
-    if (diskStalls && members.majority(id -> answering.getOrDefault(id, -1L) > flushed)) {
+    boolean othersAhead = members.majority(id -> answering.getOrDefault(id, -1L) > flushed);
+    if (slowFlushes.check(flushed, othersAhead, System.nanoTime())) {
+      LOG.warn("this leader's disk is much slower than the others', so another member should lead");
+      return true;
+    }
+    if (diskStalls && othersAhead) {
       LOG.warn("this leader's disk doesn't answer, so another member should lead");
       return true;
     }
