@@ -133,6 +133,7 @@ public final class Server implements AutoCloseable {
             storeThreads, Clock.SYSTEM, MemoryBudget.ofHeap(), metrics, loops::current, failed);
     Mode mode = mode(config);
     Store store = new Opening(config, host, starting, stopAsked).start(mode, parts);
+    store.awaitServing();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), file);
     }

@@ -405,9 +405,14 @@ public final class Store implements AutoCloseable {
     }
   }
 
+  /** Expires no lease until {@link #beginServing}. */
+  public void awaitServing() {
+    parts.serving = false;
+  }
+
   /** Notes that clients can reach the store now. They could renew no lease before (L-8). */
   public void beginServing() {
-    parts.sequencer.renewLeases();
+    parts.sequencer.renewLeases(() -> parts.serving = true);
   }
 
   /** The store's defence against lost writes; null for a quorum's member. */

@@ -82,6 +82,10 @@ final class StoreParts {
   final HashCalls hashes;
   final Defragmenter defragmenter;
   final HistoryStore history;
+
+  /** False while a server prepares its services. */
+  volatile boolean serving = true;
+
   final Resources resources;
 
   /** Null if the log cannot lose writes. */
@@ -253,7 +257,7 @@ final class StoreParts {
     threads.every(
         LeaseExpiry.PERIOD,
         () -> {
-          leases.expire(state.leases() > 0);
+          leases.expire(serving && state.leases() > 0);
           if (owns()) {
             quota.disarmUnwanted(this::submitInBackground);
           }

@@ -160,13 +160,15 @@ final class GenerationWriter {
       holdAt(before.head);
       return;
     }
+    Instant read = timeAfter(before.point); // before the disk, which may stall
     int number = before.point.number() + 1;
     TempFile file = TempFile.openShortLived(shared.config.folder());
     try {
       OutputStream out = shared.archive.encode(generation.name(), number, file.appending());
       Segments.Written written = Segments.write(log, before.head, first, out);
       Head head = written.head();
-      Point point = new Point(generation, number, head.revision(), timeAfter(before.point), 0);
+      Instant time = head.equals(first.head()) ? read : timeAfter(before.point);
+      Point point = new Point(generation, number, head.revision(), time, 0);
       spooled = new Spooled(file, new Archived(point, head, before.bytes + written.bytes()), began);
       holdAt(head);
     } catch (IOException | LogException | RuntimeException e) {

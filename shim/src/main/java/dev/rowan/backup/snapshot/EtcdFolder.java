@@ -123,7 +123,10 @@ public final class EtcdFolder {
             (id, json) -> {
               var member =
                   RestoredEtcd.Member.parse(Long.parseUnsignedLong(id.toStringUtf8(), 16), json);
-              if (member != null) {
+              // A restore with etcd 3.4 keeps the former members, often at the same URLs.
+              if (member != null
+                  && members.stream()
+                      .noneMatch(each -> each.peerUrls().equals(member.peerUrls()))) {
                 members.add(member);
               }
             });

@@ -198,13 +198,15 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     thread.start();
   }
 
-  /** Gives each lease at least its whole time to live from now. */
-  public void renewLeases() {
+  /** Gives each lease at least its whole time to live from now, and then runs an action. */
+  public void renewLeases(Runnable then) {
     var _ =
-        runBetweenBatches(() -> {
-          state.meta().leases().renewAll();
-          return head();
-        });
+        runBetweenBatches(
+                () -> {
+                  state.meta().leases().renewAll();
+                  return head();
+                })
+            .whenComplete((_, _) -> then.run());
   }
 
   /**
