@@ -1,6 +1,7 @@
 package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of a {@link Store} that a follower needs besides etcd's operations. Any thread. */
@@ -54,6 +56,17 @@ public final class Replica {
   /** Orders a client's command in this store. Unless it is the owner, it rejects the command. */
   public <R> void submitHere(Command<R> command, Caller caller, StreamObserver<R> reply) {
     parts.sequencer.submit(command, caller, reply);
+  }
+
+  /** Orders a command of the server itself, with its own time limit. */
+  public <R> CompletableFuture<R> submit(Command<R> command, Duration atMost) {
+    var outcome = new CompletableFuture<R>();
+    parts.sequencer.submitHere(
+        command,
+        Caller.INTERNAL,
+        Replies.of(outcome::complete, outcome::completeExceptionally),
+        atMost);
+    return outcome;
   }
 
   /** Cancels the watchers that need revisions which the source has compacted. */

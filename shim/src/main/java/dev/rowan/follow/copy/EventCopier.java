@@ -37,6 +37,9 @@ public final class EventCopier implements AutoCloseable {
    */
   private static final int SILENT_ANSWERS_MAX = 10;
 
+  /** So many events get the time of one request. Even a starved machine stores them sooner. */
+  private static final int EVENTS_PER_TIMEOUT = 5_000;
+
   private final LocalCopy copy;
   private final Source source;
   private final Lag lag;
@@ -230,7 +233,10 @@ public final class EventCopier implements AutoCloseable {
   /** Returns the leases that have to be fetched first. */
   private Set<Long> append(Map<Long, Long> granted) throws InterruptedException {
     try {
-      return copy.run(new Command.Copy(takeovers, Map.copyOf(granted), unstored, Set.of(), -1));
+      var command = new Command.Copy(takeovers, Map.copyOf(granted), unstored, Set.of(), -1);
+      // A command that times out is still applied, so its repetitions would only fill the queue.
+      Duration atMost = timing.requestMax().multipliedBy(1 + unstored.size() / EVENTS_PER_TIMEOUT);
+      return Calls.await(copy.store.replica().submit(command, atMost));
     } catch (EtcdException e) {
       return switch (e.error()) {
         case OWNER_CHANGED -> Set.of();
