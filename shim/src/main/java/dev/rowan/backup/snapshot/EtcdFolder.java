@@ -69,8 +69,8 @@ public final class EtcdFolder {
       throw new CommandException(
           folder
               + " lacks the last changes, which etcd had no time to write: start that etcd once"
-              + " more, stop it with SIGTERM, and try again. A member of a cluster needs its majority"
-              + " for that, so import a snapshot of the running cluster instead");
+              + " more, stop it with SIGTERM, and try again. That doesn't help a member of a cluster without"
+              + " its majority, or etcd 3.4: import from the URL of the running etcd instead");
     }
     return store;
   }

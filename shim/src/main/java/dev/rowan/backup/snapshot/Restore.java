@@ -241,7 +241,7 @@ public final class Restore {
   public static String explain(LogException e, String target) {
     return switch (e) {
       case LogException.Conflict _ ->
-          target + " is not empty: " + e.getMessage() + ". Name a new one";
+          target + " is not empty: " + e.getMessage() + ". Move it away, or name a new one";
       case LogException.UnknownOutcome _ ->
           e.getMessage()
               + ". Whether everything was restored cannot be told: try again, and it is refused if"
