@@ -1,5 +1,6 @@
 package dev.rowan.store.apply;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
@@ -27,6 +28,8 @@ import java.util.Set;
  * on the sequencer's thread.
  */
 public final class FollowApplier {
+  private static final int COMPARED_MAX = 500;
+
   private final PendingBatch pending;
   private final Lessor leases;
   private final OwnershipStore ownership;
@@ -151,10 +154,14 @@ public final class FollowApplier {
     pending.end();
   }
 
-  /** Compares a revision that the store has already. Only the last change of each key counts. */
+  /**
+   * Compares a revision that the store has already. Only the last change of each key counts. Of a
+   * large one, a sample must do: the comparison is repeated whenever another instance commits
+   * first.
+   */
   private void compare(long revision, List<Event> events) throws LogException {
     Set<ByteString> seen = new HashSet<>();
-    for (Event event : events.reversed()) {
+    for (Event event : Iterables.limit(events.reversed(), COMPARED_MAX)) {
       KeyValue kv = event.getKv();
       if (!seen.add(kv.getKey())) {
         continue;
