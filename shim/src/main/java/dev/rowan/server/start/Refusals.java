@@ -281,9 +281,12 @@ final class Refusals {
     List<RestoredEtcd.Member> cluster = members(etcd);
     boolean flagsNameOne = member == null || member.members().size() == 1;
     if (cluster.size() < 2) {
-      return flagsNameOne ? "run: " + importingAlone(etcd) : restoringAll(etcd, flaggedMembers());
+      return flagsNameOne
+          ? "run: " + importingAlone(etcd)
+          : restoringAll(etcd, flaggedMembers() + tokenOption());
     }
     // etcd ignores --initial-cluster after its first start, so the flag may name fewer members.
+    // The members' tokens may differ too, so the command has none.
     String stored =
         cluster.stream()
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
@@ -312,7 +315,7 @@ final class Refusals {
     String source = quoted(etcd.directory()) + walOption(etcd);
     return member == null
         ? "rowan import --from %s %s".formatted(source, target(importTarget()))
-        : restoring(source, flaggedMembers());
+        : restoring(source, flaggedMembers() + tokenOption());
   }
 
   /** The members of etcd have different files, and so would stores that are restored from them. */
@@ -322,13 +325,12 @@ final class Refusals {
   }
 
   private String restoring(String source, String members) {
-    return "rowan restore %s %s --name %s --initial-cluster %s%s"
-        .formatted(
-            source,
-            target(importTarget()),
-            member == null ? name : member.name(),
-            members,
-            member == null || hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN");
+    return "rowan restore %s %s --name %s --initial-cluster %s"
+        .formatted(source, target(importTarget()), member == null ? name : member.name(), members);
+  }
+
+  private String tokenOption() {
+    return member == null || hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN";
   }
 
   /** If etcd's log is elsewhere, only the user knows where. */
