@@ -260,7 +260,7 @@ public final class Source implements AutoCloseable {
    */
   public void replaceIfPossible(Member member, Ownership ownership) {
     if (chosen() == member && searching.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("rowan-follow-search").start(() -> search(member, ownership));
+      Thread.ofVirtual().name("rowan-search").start(() -> search(member, ownership));
     }
   }
 

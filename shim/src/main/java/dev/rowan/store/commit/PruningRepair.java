@@ -71,7 +71,7 @@ public final class PruningRepair {
     if (isDue() && running.isDone()) {
       var done = new CompletableFuture<Void>();
       running = done;
-      Thread started = host.named("rowan-pruning-repair", () -> run(done));
+      Thread started = host.named("rowan-repair", () -> run(done));
       started.setDaemon(true); // it may wait for a database that hangs
       thread = started;
       started.start();
