@@ -126,7 +126,7 @@ final class Refusals {
   private String hidden(Finding data) {
     return switch (data) {
       case EtcdData etcd when isDenied(etcd) ->
-          "%s cannot be read, and may have a store or the data of an etcd.%s"
+          "%s cannot be read, and may hold a store or etcd's data.%s"
               .formatted(etcd.directory(), owner(etcd.directory()));
       case EtcdData etcd ->
           "%s has the data of an etcd.%s To move it, %s"
