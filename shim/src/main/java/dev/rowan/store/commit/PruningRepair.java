@@ -66,9 +66,15 @@ public final class PruningRepair {
     return repaired != serverChanges.getAsInt();
   }
 
-  /** Starts the repair in the background if it is due. Called by the sequencer. */
+  /** Starts the repair in the background if it is due. */
   void startIfDue() {
-    if (isDue() && running.isDone()) {
+    if (isDue()) {
+      start();
+    }
+  }
+
+  private synchronized void start() {
+    if (running.isDone() && !closed) {
       var done = new CompletableFuture<Void>();
       running = done;
       Thread started = host.named("rowan-repair", () -> run(done));
@@ -81,6 +87,7 @@ public final class PruningRepair {
   /** Waits a moment for the repair, and fails if it is still due. */
   public void await() throws LogException {
     if (isDue()) {
+      start(); // the sequencer of an idle store doesn't wake up
       running.copy().completeOnTimeout(null, WAIT_MAX.toNanos(), TimeUnit.NANOSECONDS).join();
     }
     if (isDue()) {
@@ -133,7 +140,7 @@ public final class PruningRepair {
     }
   }
 
-  void close() {
+  synchronized void close() {
     closed = true;
     Thread started = thread;
     if (started != null) {

@@ -1,7 +1,7 @@
 package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.LogException;
@@ -56,7 +56,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void lostPruningIsRepeatedAfterAChangeOfTheServer() throws LogException {
+  void historyReadRepeatsALostPruningAfterAChangeOfTheServer() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       Host host = SmallStore.host();
       var repair =
@@ -68,10 +68,8 @@ class PruningRepairTest {
               step -> SmallStore.await(store.sequencer.runBetweenBatches(step)),
               host);
       serverChanges.incrementAndGet();
-      assertThatThrownBy(repair::await).hasMessageContaining("after a failover");
 
-      repair.startIfDue();
-      await().until(() -> !repair.isDue());
+      await().untilAsserted(() -> assertThatCode(repair::await).doesNotThrowAnyException());
 
       long[] ids = LongStream.rangeClosed(2, 6).map(each -> RowId.of(each, 0)).toArray();
       assertThat(store.log.rows(ids))
