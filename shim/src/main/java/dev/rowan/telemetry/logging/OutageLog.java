@@ -24,6 +24,9 @@ public final class OutageLog {
   private final LongSupplier nanoTime;
   private final AtomicLong lastTold = new AtomicLong(NONE);
 
+  /** The time of the last line about a lack of space. */
+  private volatile long lastFull = NONE;
+
   /**
    * Makes a log of outages.
    *
@@ -39,8 +42,14 @@ public final class OutageLog {
     long now = nanoTime.getAsLong();
     long told = lastTold.get();
     boolean due = told == NONE || now - told >= INTERVAL.toNanos();
-    if (!due || !lastTold.compareAndSet(told, now)) {
+    boolean full = e instanceof LogException.Full;
+    // Small writes succeed in between on a full disk, and each would end the outage.
+    boolean repeated = full && lastFull != NONE && now - lastFull < INTERVAL.toNanos();
+    if (!due || repeated || !lastTold.compareAndSet(told, now)) {
       return false;
+    }
+    if (full) {
+      lastFull = now;
     }
     log.atWarn()
         .addKeyValue("for", of)

@@ -28,4 +28,16 @@ final class OutageLogTest {
     assertThat(outage.over()).isFalse();
     assertThat(outage.failed(gone)).isTrue();
   }
+
+  @Test
+  void fullDiskIsLoggedOnlyAtIntervalsEvenIfWritesSucceedInBetween() {
+    var full = new LogException.Full("full", new IOException());
+    assertThat(outage.failed(full)).isTrue();
+    assertThat(outage.over()).isTrue();
+
+    assertThat(outage.failed(full)).isFalse();
+    assertThat(outage.over()).isFalse();
+    now += OutageLog.INTERVAL.toNanos();
+    assertThat(outage.failed(full)).isTrue();
+  }
 }
