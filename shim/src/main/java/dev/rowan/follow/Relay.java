@@ -75,6 +75,9 @@ final class Relay implements AutoCloseable {
    */
   private static final Duration FROZEN_WAIT_MAX = Duration.ofSeconds(25);
 
+  /** etcd answers a physical compaction only at its end, and sets no limit for that. */
+  private static final Duration PHYSICAL_COMPACTION_MAX = Duration.ofHours(1);
+
   private final LocalCopy copy;
   private final Source source;
   private final RelayedWrites relayed;
@@ -122,7 +125,7 @@ final class Relay implements AutoCloseable {
     private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
     Call(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
-      super(timing.requestDeadline().nanos(), CallTrace.current());
+      super(timing.clock().after(timeLimit(command)).nanos(), CallTrace.current());
       this.command = command;
       this.caller = caller;
       this.reply = reply;
@@ -171,6 +174,12 @@ final class Relay implements AutoCloseable {
         log.atDebug().setCause(e).log("a caller was gone before its answer");
       }
     }
+  }
+
+  private Duration timeLimit(Command<?> command) {
+    return command instanceof Command.Compact(var request) && request.getPhysical()
+        ? PHYSICAL_COMPACTION_MAX
+        : timing.requestMax();
   }
 
   <R> void submit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
@@ -311,7 +320,7 @@ final class Relay implements AutoCloseable {
     member.send(
         call.command,
         call.client,
-        timing.requestMax(),
+        timeLimit(call.command),
         (int) Math.min(Integer.MAX_VALUE, memory.responseBytes()),
         Replies.of(
             response -> {
