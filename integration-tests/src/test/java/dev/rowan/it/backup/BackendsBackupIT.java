@@ -1,6 +1,7 @@
 package dev.rowan.it.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.Exec;
@@ -28,6 +29,10 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -114,6 +119,29 @@ final class BackendsBackupIT {
   @Test
   void instancesOverMariaDbTakeTurnsAndRestoreALostDatabase() {
     instancesTakeTurnsAndRestore(MariaDbServer.shared());
+  }
+
+  @Test
+  void leaderThatLosesItsDatabaseLeavesTheArchiveToAnotherInstance() throws SQLException {
+    String endpoint = PostgresServer.shared().newDatabase();
+    try (Connection database = PostgresServer.connect(endpoint);
+        Statement statement = database.createStatement()) {
+      statement.execute("CREATE ROLE cut_off LOGIN SUPERUSER");
+      Server first = kept(Rowan.over(endpoint.replace("postgres@", "cut_off@"), flags()));
+      Server second = kept(Rowan.over(endpoint, flags()));
+      Archived.awaitBy(first);
+
+      statement.execute("ALTER ROLE cut_off NOLOGIN");
+      statement.execute(
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'cut_off'");
+      fill(second, "a");
+
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .until(() -> Scrape.of(second.port()).value("rowan_backup_uploaded_bytes_total") > 0);
+      Archived.awaitBy(second);
+      assertThat(first.process().isAlive()).isTrue();
+    }
   }
 
   private void instancesTakeTurnsAndRestore(DatabaseServer database) {

@@ -387,6 +387,26 @@ final class PredecessorIT {
     }
   }
 
+  @Test
+  void changeBetweenAFileAndADatabaseServerIsLogged() throws Exception {
+    Path folder = Server.newFolder("change");
+    String urls = "ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + Ports.free();
+    String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
+    String usedBefore = "this server has used a database before, and now serves a file";
+
+    assertThat(logOfAStart(folder, urls)).doesNotContain(usedBefore);
+    assertThat(logOfAStart(folder, urls, database))
+        .contains("the database starts empty, and this store is not used");
+    assertThat(logOfAStart(folder, urls)).contains(usedBefore);
+  }
+
+  private static String logOfAStart(Path folder, String... variables) {
+    try (ServerProcess process = in(folder, Launcher.script(), variables).awaitReady()) {
+      assertThat(process.terminate()).isZero();
+      return process.lastLog();
+    }
+  }
+
   private static void execute(String endpoint, String... statements) throws SQLException {
     try (Connection connection = PostgresServer.connect(endpoint);
         Statement statement = connection.createStatement()) {

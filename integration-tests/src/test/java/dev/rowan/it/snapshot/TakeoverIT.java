@@ -23,6 +23,8 @@ import dev.rowan.proto.mvccpb.Event;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,6 +89,43 @@ final class TakeoverIT {
       try (Server one = Embedded.over(database, follow(etcd));
           Server other = starting.join()) {
         assertTakesOver(etcd, one, other);
+      }
+    }
+  }
+
+  /** The instance that doesn't store the deletion compares it, while the other keeps committing. */
+  @Test
+  void bothInstancesServeAfterALargeDeletionWhileTheSourceIsWritten() {
+    String database = PostgresServer.shared().newDatabase();
+    try (Server etcd = Etcd.start("--max-txn-ops=1000");
+        Client direct = etcd.client();
+        var writer = Executors.newSingleThreadScheduledExecutor()) {
+      for (int batch = 0; batch < 100; batch++) {
+        var puts = Requests.txn();
+        for (int i = 0; i < 1000; i++) {
+          puts.addSuccess(Requests.op(Requests.put("old/" + batch + "/" + i, "v")));
+        }
+        var _ = direct.kv().txn(puts.build());
+      }
+      try (Server one = Rowan.over(database, follow(etcd));
+          Server other = Rowan.over(database, follow(etcd))) {
+        var writes =
+            writer.scheduleWithFixedDelay(
+                () -> direct.kv().put(Requests.put("busy", "v").build()),
+                0,
+                20,
+                TimeUnit.MILLISECONDS);
+
+        var _ = direct.kv().deleteRange(Requests.delete("old/", "old0").build());
+
+        for (Server instance : List.of(one, other)) {
+          try (Client client = instance.client()) {
+            var put = Requests.put("after", "v").build();
+            await().ignoreExceptions().until(() -> client.kv().put(put).hasHeader());
+            assertThat(client.kv().range(Requests.all().build()).getCount()).isEqualTo(2);
+          }
+        }
+        assertThat(writes.isDone()).isFalse();
       }
     }
   }

@@ -3,6 +3,7 @@ package dev.rowan.backup.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.snapshot.Progress;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -151,5 +152,22 @@ final class ExpiryTest extends BackedUpStores {
 
     assertThat(objects(".*")).containsAll(others).doesNotContain(generation + "snapshot");
     assertThat(machine.error(BackupTask.RETENTION)).isNull();
+  }
+
+  @Test
+  void deletedFolderThatStaysListedDoesNotRepeatTheRetentionWithoutAPause() throws Exception {
+    Machine machine = start("a");
+    String first = objects(".*/ready").getFirst().replace("ready", "");
+    passDays(machine, 10);
+    assertThat(objects(first + ".*")).isEmpty();
+    machine.bucket.deletedFolders = List.of(new Bucket.Entry(first, 0));
+    pass(Duration.ofHours(1));
+    machine.tick(3);
+    assertThat(machine.bucket.calls).contains("get " + first + "ready");
+    machine.bucket.calls.clear();
+
+    machine.tick(3);
+
+    assertThat(machine.bucket.calls).noneMatch(call -> call.startsWith("delete " + first));
   }
 }

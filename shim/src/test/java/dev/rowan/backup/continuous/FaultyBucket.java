@@ -27,6 +27,9 @@ final class FaultyBucket implements Bucket {
   /** Whether putIfAbsent replaces objects, as on some servers. */
   volatile boolean unconditional;
 
+  /** Deleted folders that the root's listing still has, as in a versioned bucket of MinIO. */
+  volatile List<Entry> deletedFolders = List.of();
+
   FaultyBucket(Bucket bucket) {
     this.bucket = bucket;
   }
@@ -87,7 +90,11 @@ final class FaultyBucket implements Bucket {
   @Override
   public List<Entry> list(String folder) throws BucketException {
     begin("list " + folder);
-    return bucket.list(folder);
+    List<Entry> entries = new ArrayList<>(bucket.list(folder));
+    if (folder.isEmpty()) {
+      entries.addAll(deletedFolders);
+    }
+    return entries;
   }
 
   @Override
