@@ -3,14 +3,18 @@ package dev.rowan.raft.ratis;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.util.TimeDuration;
 
 /**
  * The private parts of Ratis that the guards need. The constructor finds them all, so a version of
@@ -37,6 +41,7 @@ final class Internals {
 
   private final Field oldSet = field(type("impl.RaftConfigurationImpl"), "oldConf");
   private final Field learners = field(type("impl.PeerConfiguration"), "listeners");
+  private final Field timeoutMax = field(type("impl.DivisionPropertiesImpl"), "rpcTimeoutMax");
 
   /** Finds a class below {@code org.apache.ratis.server}. */
   static Class<?> type(String name) {
@@ -112,6 +117,19 @@ final class Internals {
         members.getCurrentPeers().forEach(voter -> left.remove(voter.getId()));
         learners.set(old, Map.copyOf(left));
       }
+    } catch (IllegalAccessException e) {
+      throw changed(e.toString());
+    }
+  }
+
+  /** Sets the upper end of the random election timeout. Needs no lock. */
+  void setTimeoutMax(RaftServer.Division member, Duration max) {
+    TimeDuration time = TimeDuration.valueOf(max.toMillis(), TimeUnit.MILLISECONDS);
+    // Until it has known a leader, Ratis reads this property instead of the field.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        member.getRaftServer().getProperties(), time);
+    try {
+      timeoutMax.set(member.properties(), time);
     } catch (IllegalAccessException e) {
       throw changed(e.toString());
     }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * but doesn't replace a leader with a stalled disk. Ratis also detects a lost majority only while
  * no entry is written.
  *
- * <p>The Raft thread checks; any thread may call {@link #diskStalls}.
+ * <p>The Raft thread checks; any thread may call {@link #diskLags}.
  */
 final class LeaderWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
@@ -32,6 +32,10 @@ final class LeaderWatch {
   private long progressNanos = System.nanoTime();
 
   private volatile boolean diskStalls;
+
+  /** Until then, a member that has stepped down for its slow disk leaves elections to others. */
+  private volatile long slowUntilNanos = System.nanoTime();
+
   private volatile BooleanSupplier proposerStalls = () -> false;
 
   /** The last time at which this member was no leader whose proposer alone stalls. */
@@ -43,9 +47,9 @@ final class LeaderWatch {
     slowFlushes = new SlowFlushes(election.compareTo(SLOW_MIN) > 0 ? election : SLOW_MIN);
   }
 
-  /** Whether entries have waited for the disk for several election timeouts. */
-  boolean diskStalls() {
-    return diskStalls;
+  /** Whether entries have waited for the disk for several election timeouts, or it was slow. */
+  boolean diskLags() {
+    return diskStalls || System.nanoTime() - slowUntilNanos < 0;
   }
 
   void setProposerStalls(BooleanSupplier stalled) {
@@ -66,7 +70,13 @@ final class LeaderWatch {
             .collect(Collectors.toMap(PeerProgress::peerId, PeerProgress::matchIndex));
     Members members = leadership.members();
     boolean othersAhead = members.majority(id -> answering.getOrDefault(id, -1L) > flushed);
-    if (slowFlushes.check(flushed, othersAhead, System.nanoTime())) {
+    long now = System.nanoTime();
+    slowFlushes.checkOthers(
+        leadership.last().index(),
+        index -> members.majority(id -> answering.getOrDefault(id, -1L) >= index),
+        now);
+    if (slowFlushes.check(flushed, othersAhead, now)) {
+      slowUntilNanos = now + STALLED_ELECTIONS * election.toNanos();
       LOG.warn("this leader's disk is much slower than the others', so another member should lead");
       return true;
     }

@@ -58,6 +58,7 @@ public final class Ratis implements AutoCloseable {
   private final Internals internals = new Internals();
   private final Roles roles;
   private final LeaderWatch watch;
+  private final ElectionTimeout timeout;
   private final Votes votes;
   private final PeerRpc rpc;
   private final LogRetention retention;
@@ -110,7 +111,9 @@ public final class Ratis implements AutoCloseable {
     events = around.events;
     roles = new Roles(leadership, internals);
     watch = new LeaderWatch(leadership, election);
-    votes = new Votes(election, leadership, roles, around.links, files, watch::diskStalls);
+    timeout =
+        new ElectionTimeout(election, max -> internals.setTimeoutMax(leadership.division(), max));
+    votes = new Votes(election, timeout, leadership, roles, around.links, files, watch::diskLags);
     rpc = new PeerRpc(config.timing(), leadership, around.links, votes, events::failed);
     retention =
         new LogRetention(
@@ -177,6 +180,9 @@ public final class Ratis implements AutoCloseable {
   public void tick() {
     rpc.updateAddresses();
     votes.warnIfAwaitingData();
+    if (leadership.leaderId() != 0) {
+      timeout.leaderKnown();
+    }
     if (watch.shouldStepDown(progress())) {
       administration.stepDown();
     }

@@ -40,7 +40,8 @@ final class RatisProperties {
     TimeDuration election = time(timing.election());
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, election);
     // A follower checks for its leader once in each timeout, so it may wait twice as long.
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, election.multiply(1.5));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(
+        properties, time(ElectionTimeout.usualMax(timing.election())));
     RaftServerConfigKeys.Rpc.setSleepTime(properties, time(timing.heartbeat()));
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
     // With the default, a leader that lost the others would not stand again for 10 s. A

@@ -55,8 +55,9 @@ public final class Votes {
   private final Roles roles;
   private final PeerLinks links;
   private final LogFiles files;
-  private final BooleanSupplier diskStalls;
+  private final BooleanSupplier diskLags;
   private final Duration election;
+  private final ElectionTimeout timeout;
   private final Map<Thread, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
 
   /** Another member with data; 0 if none is known. */
@@ -73,17 +74,19 @@ public final class Votes {
 
   Votes(
       Duration election,
+      ElectionTimeout timeout,
       Leadership leadership,
       Roles roles,
       PeerLinks links,
       LogFiles files,
-      BooleanSupplier diskStalls) {
+      BooleanSupplier diskLags) {
     this.election = election;
+    this.timeout = timeout;
     this.leadership = leadership;
     this.roles = roles;
     this.links = links;
     this.files = files;
-    this.diskStalls = diskStalls;
+    this.diskLags = diskLags;
     warnNanos = System.nanoTime() + election.multipliedBy(2).toNanos();
   }
 
@@ -103,7 +106,7 @@ public final class Votes {
 
   /** Whether this member may become the leader. */
   public boolean mayStand() {
-    return leadership.stands() && !awaitsData() && !diskStalls.getAsBoolean();
+    return leadership.stands() && !awaitsData() && !diskLags.getAsBoolean();
   }
 
   /** Makes this member's vote for itself durable before another member learns of the term. */
@@ -118,17 +121,21 @@ public final class Votes {
   RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
     roles.prepareToLead();
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
-    if (diskStalls.getAsBoolean()) {
+    if (diskLags.getAsBoolean()) {
       // Each request would also postpone the voter's own election.
-      throw new IOException("this member's disk doesn't answer");
+      throw new IOException("this member's disk is too slow");
     }
+    long began = System.nanoTime();
     if (!request.getPreVote()) {
       sync(request.getCandidateTerm());
     }
     boolean empty = empty();
     RequestVoteRequestProto sent =
         empty ? request.toBuilder().setCandidateLastEntry(NO_ENTRY).build() : request;
-    CompletableFuture<RequestVoteReplyProto> call = send(voter, sent, election.multipliedBy(2));
+    CompletableFuture<RequestVoteReplyProto> call =
+        request.getPreVote()
+            ? send(voter, sent, election.multipliedBy(2))
+            : send(voter, sent, timeout.voteMax()).thenApply(reply -> timed(voter, reply, began));
     if (empty && request.getPreVote()) {
       surveyOthers(voter, sent);
     }
@@ -141,6 +148,17 @@ public final class Votes {
       reply.getServerReplyBuilder().setSuccess(false);
     }
     return reply.build();
+  }
+
+  private RequestVoteReplyProto timed(long voter, RequestVoteReplyProto reply, long beganNanos) {
+    Duration after = Duration.ofNanos(System.nanoTime() - beganNanos);
+    if (reply.getServerReply().getSuccess()) {
+      timeout.granted(after);
+      if (after.compareTo(election) > 0) {
+        refusals.put(voter, "its vote came late: check the disks, or raise --election-timeout");
+      }
+    }
+    return reply;
   }
 
   /** Waits for the other voters' answers, because one of them may have data. */

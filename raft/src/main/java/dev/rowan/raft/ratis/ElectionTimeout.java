@@ -1,0 +1,58 @@
+package dev.rowan.raft.ratis;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Lengthens the election timeout while votes arrive too late. A vote costs three fsyncs in a row,
+ * so on slow disks a candidate would never get one in time. Only the upper end of the random
+ * timeout changes, and only until there is a leader. Any thread.
+ */
+final class ElectionTimeout {
+  /** How many election timeouts a candidate waits at most. */
+  private static final int ELECTIONS_MAX = 12;
+
+  /** Most of the random timeouts must be long enough. */
+  private static final int MARGIN = 3;
+
+  private final Duration election;
+  private final Consumer<Duration> setMax;
+
+  /** Guarded by this object. */
+  private boolean lengthened;
+
+  /**
+   * @param setMax sets the upper end in Ratis
+   */
+  ElectionTimeout(Duration election, Consumer<Duration> setMax) {
+    this.election = election;
+    this.setMax = setMax;
+  }
+
+  /** The upper end of the timeout on ordinary disks. */
+  static Duration usualMax(Duration election) {
+    return election.multipliedBy(3).dividedBy(2);
+  }
+
+  /** How long a request for a vote stays open, so that a late vote is seen. */
+  Duration voteMax() {
+    return election.multipliedBy(ELECTIONS_MAX / 2);
+  }
+
+  /** Notes the time from the beginning of a term until a vote was granted. */
+  synchronized void granted(Duration after) {
+    if (after.compareTo(election) > 0) {
+      Duration wanted = after.multipliedBy(MARGIN);
+      Duration limit = election.multipliedBy(ELECTIONS_MAX);
+      setMax.accept(wanted.compareTo(limit) < 0 ? wanted : limit);
+      lengthened = true;
+    }
+  }
+
+  synchronized void leaderKnown() {
+    if (lengthened) {
+      setMax.accept(usualMax(election));
+      lengthened = false;
+    }
+  }
+}
