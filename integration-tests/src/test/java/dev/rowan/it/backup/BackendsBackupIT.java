@@ -144,6 +144,25 @@ final class BackendsBackupIT {
     }
   }
 
+  @Test
+  void spareDoesNotRestoreWhileTheWritersDatabaseIsDown() {
+    try (PostgresServer database = PostgresServer.start();
+        Server writer = Rowan.over(database.newDatabase(), flags())) {
+      fill(writer, "a");
+      Archived.awaitBy(writer);
+      Server spare = kept(Rowan.starting(Rowan.newFile(), flags("--restore-if-empty")));
+
+      database.kill();
+
+      await()
+          .during(Duration.ofSeconds(50))
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> !spare.process().log().contains("serving this store"));
+      writer.process().kill();
+      spare.process().awaitReady();
+    }
+  }
+
   private void instancesTakeTurnsAndRestore(DatabaseServer database) {
     String endpoint = database.newDatabase();
     Server first = kept(Rowan.over(endpoint, flags()));

@@ -217,7 +217,9 @@ final class Archiver {
 
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
-      BucketException unchecked = fenceCheck.isDue() ? check(writer) : null;
+      // Another instance may have taken the archive that this one has yielded.
+      boolean doubted = role.isLeading() && !heartbeat.isHolding();
+      BucketException unchecked = doubted || fenceCheck.isDue() ? check(writer) : null;
       writer.write();
       if (unchecked != null) {
         if (++failedChecks >= FAILED_CHECKS_MAX) {
@@ -265,17 +267,20 @@ final class Archiver {
     }
     // A former leader gets one period for its last segment, for which its disk may be stalled.
     boolean ledBefore = led;
-    // An instance without its database can't learn that another one leads.
-    led = role.isLeading() && !(role.shared() && store.isStalled());
-    if (!led && !(ledBefore && isWriting())) {
-      var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.YIELDED));
+    boolean leads = role.isLeading();
+    // An instance without its database can't learn that another one leads, so it yields too. It
+    // keeps showing that it runs, or a spare would restore during an outage of the database.
+    led = leads && !(role.shared() && store.isStalled());
+    Pulse.State state = led || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
+    if (!leads && state == Pulse.State.YIELDED) {
+      var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));
     } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
       var _ =
           attempt(
               BackupTask.WRITER,
               () -> {
                 fence.resume();
-                heartbeat.beat(Pulse.State.RUNS);
+                heartbeat.beat(state);
               });
     }
   }

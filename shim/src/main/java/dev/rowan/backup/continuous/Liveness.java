@@ -96,7 +96,13 @@ final class Liveness {
     }
     Pulse pulse = pulse(archive);
     boolean pulseless = claim != null && claim.getPulseMs() == 0;
-    String now = sign(archive, claims, pulse, pulseless);
+    // A writer that has yielded may still run, which concerns only other stores.
+    boolean offered =
+        claim != null
+            && claim.getClusterId() == asker.clusterId
+            && pulse != null
+            && pulse.getState() == Pulse.State.YIELDED;
+    String now = sign(archive, claims, offered ? null : pulse, pulseless);
     Duration period =
         claim == null || pulseless ? config.pulse() : Duration.ofMillis(claim.getPulseMs());
     long elapsed = clocks.millis() - lookedMillis;

@@ -229,6 +229,30 @@ final class FenceTest extends BackedUpStores {
     }
   }
 
+  @Test
+  void leaderThatHasYieldedWritesNoSegmentAfterAnotherClaim() throws Exception {
+    start("a").kill();
+    copyDisk("a", "b");
+    var leads = new AtomicBoolean(true);
+    roles = _ -> new WriterRole(leads::get, true, 0);
+    Machine former = succeed("a");
+    leads.set(false);
+    former.archiver.beat();
+    former.archiver.beat();
+    roles = _ -> new WriterRole(() -> true, true, 0);
+    Machine next = open("b");
+    next.archiver.maintainGenerations();
+    assertThat(next.archiver.isWriting()).isTrue();
+    List<String> segments = segments();
+
+    leads.set(true);
+    former.put("late", "1");
+    var _ = former.archiver.archiveChanges();
+
+    assertThat(segments()).isEqualTo(segments);
+    assertThat(former.error(BackupTask.SEGMENT)).contains("another process has begun generation");
+  }
+
   /** Starts a store with three leased keys that expire one after the other, and stops it. */
   private void archiveLeases(String disk) throws Exception {
     Machine live = start(disk);
