@@ -52,8 +52,7 @@ public record Head(long position, long revision, long compactRevision, long toke
   /** Rejects a log that has batches already: only a fresh log can be filled. */
   public void checkFresh() throws LogException.Conflict {
     if (!isFresh()) {
-      throw new LogException.Conflict(
-          "it holds a store already, at revision " + revision + ", that was served before");
+      throw new LogException.Conflict("it holds a store already, at revision " + revision);
     }
   }
 }
