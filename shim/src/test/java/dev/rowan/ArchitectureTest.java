@@ -427,8 +427,6 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("CatchUp")
         .and()
-        .doNotHaveSimpleName("KineImport")
-        .and()
         .doNotHaveSimpleName("KineFile")
         .and()
         .doNotHaveSimpleName("Download")

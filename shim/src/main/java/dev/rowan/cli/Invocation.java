@@ -75,7 +75,7 @@ public sealed interface Invocation {
       RestoreReport report = KineImport.read(from, to, progress);
       String note =
           KineImport.stillWrites(from, report)
-              ? "WARNING: a kine still writes, and the import lacks that. Stop it on every server, and import again"
+              ? "WARNING: a kine still writes, and the import lacks that. Stop it on every server, delete the new store, and import again"
               : KineImport.BACKUPS;
       return report.text("imported") + note + "\n";
     }

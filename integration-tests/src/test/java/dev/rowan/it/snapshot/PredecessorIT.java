@@ -392,12 +392,16 @@ final class PredecessorIT {
     Path folder = Server.newFolder("change");
     String urls = "ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + Ports.free();
     String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
-    String usedBefore = "this server has used a database before, and now serves a file";
+    String warning = "these files belong to another store";
 
-    assertThat(logOfAStart(folder, urls)).doesNotContain(usedBefore);
-    assertThat(logOfAStart(folder, urls, database))
-        .contains("the database starts empty, and this store is not used");
-    assertThat(logOfAStart(folder, urls)).contains(usedBefore);
+    assertThat(logOfAStart(folder, urls)).doesNotContain(warning);
+    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", database))
+        .contains(warning, "default.rowan/rowan.db");
+    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", database)).doesNotContain(warning);
+    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", "ETCD_BEGIN_EMPTY=true"))
+        .doesNotContain(warning);
+    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one"))
+        .contains(warning, "one.rowan/last-served");
   }
 
   private static String logOfAStart(Path folder, String... variables) {

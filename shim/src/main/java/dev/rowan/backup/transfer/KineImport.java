@@ -5,6 +5,7 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.SnapshotBucket;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -16,6 +17,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,12 +64,14 @@ public final class KineImport {
    * Several instances may do so at once: the first one fills the store.
    *
    * @param requestBytesMax of the server; the import names the keys that exceed it
+   * @param stopAsked ends the wait for a silent kine, and the import is then rejected
    */
-  public static Takeover takeOver(Endpoint kine, Endpoint to, long requestBytesMax) {
+  public static Takeover takeOver(
+      Endpoint kine, Endpoint to, long requestBytesMax, Future<?> stopAsked) {
     LOG.atInfo().addKeyValue("kine", kine).log("importing the data of kine");
     String doing = "importing the data of kine: ";
     try {
-      RestoreReport report = readIdle(kine, to, requestBytesMax);
+      RestoreReport report = readIdle(kine, to, requestBytesMax, stopAsked);
       LOG.atInfo()
           .addKeyValue("kine", kine)
           .addKeyValue("revision", report.head().revision())
@@ -104,7 +112,8 @@ public final class KineImport {
   /**
    * The same, but rejects a kine that still writes: what it wrote after the import would be lost.
    */
-  private static RestoreReport readIdle(Endpoint from, Endpoint to, long requestBytesMax)
+  private static RestoreReport readIdle(
+      Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopAsked)
       throws LogException, CommandException {
     return read(
         from,
@@ -113,7 +122,7 @@ public final class KineImport {
         Progress.IGNORED,
         (revision, leased, openedNanos) -> {
           Duration quiet = leased && from instanceof Endpoint.Server ? QUIET_WITH_LEASES : QUIET;
-          pause(quiet.minusNanos(System.nanoTime() - openedNanos));
+          pause(quiet.minusNanos(System.nanoTime() - openedNanos), stopAsked);
           if (revisionOf(from) != revision) {
             throw new CommandException(
                 "a kine still writes to "
@@ -126,7 +135,8 @@ public final class KineImport {
   /** Whether a kine has written since an import. A database server may have several. */
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
     if (kine instanceof Endpoint.Server) {
-      pause(QUIET);
+      boolean leased = imported.meta().getOrDefault(SnapshotBucket.LEASE, 0L) > 0;
+      pause(leased ? QUIET_WITH_LEASES : QUIET, new CompletableFuture<>());
     }
     try {
       return revisionOf(kine) != imported.head().revision();
@@ -135,9 +145,14 @@ public final class KineImport {
     }
   }
 
-  private static void pause(Duration time) throws CommandException {
+  private static void pause(Duration time, Future<?> stopAsked) throws CommandException {
     try {
-      Thread.sleep(time);
+      var _ = stopAsked.get(time.toNanos(), TimeUnit.NANOSECONDS);
+      throw new CommandException("asked to stop");
+    } catch (TimeoutException e) {
+      LOG.trace("the pause is over");
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandException("interrupted", e);

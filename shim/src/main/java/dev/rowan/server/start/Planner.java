@@ -101,6 +101,10 @@ final class Planner {
         return displaced(displaced);
       }
     }
+    List<Finding> hidden = hiddenImports();
+    if (!hidden.isEmpty()) {
+      return new DataElsewhere(hidden);
+    }
     if (named instanceof RowanStore store) {
       Refuse doubt = doubt(store);
       return doubt != null ? doubt : serve(store);
@@ -110,6 +114,17 @@ final class Planner {
       return new Serve(survey.endpoint(), "the flags name it", List.of());
     }
     return withoutStore();
+  }
+
+  /** A store without any write would hide an import just as a new store would. */
+  private List<Finding> hiddenImports() {
+    boolean unwritten =
+        survey.named() instanceof RowanStore store
+            ? store.summary().revision() <= 1
+            : survey.named() == null && survey.memberDirectory();
+    return !unwritten || flags.beginEmpty()
+        ? List.of()
+        : List.copyOf(survey.otherStores().stream().filter(store -> !store.wasServed()).toList());
   }
 
   /** Plans for a store in place of kine that is not at the endpoint. */

@@ -292,7 +292,7 @@ final class Refusals {
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
             .collect(Collectors.joining(","));
     boolean flagsNameAll = member != null && member.members().size() >= cluster.size();
-    return "stop all %d members of that etcd cluster, because Rowan cannot join them. Its file may list former ones, so compare with etcdctl member list. Then %s%s"
+    return "stop the clients, and then all %d members of that etcd cluster, because Rowan cannot join them. Its file may list former ones, so compare with etcdctl member list. Then %s%s"
         .formatted(
             cluster.size(),
             restoringAll(etcd, flagsNameAll ? flaggedMembers() : stored),

@@ -44,8 +44,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -117,12 +119,9 @@ public final class Startup {
     this.stopAsked = stopAsked;
     flags = StartFlags.of(config, member);
     surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
-    if (member == null && config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
-      Path directory = config.endpoint().spoolFolder();
-      if (file.endsWith(Endpoint.DEFAULT_FILE)
-          && String.valueOf(directory.getFileName()).equals(config.name() + ".rowan")) {
-        surveyor.lookForStoreIn(Endpoint.parse("", directory.resolveSibling("default.rowan")));
-      }
+    if (FormerStores.isInDefaultDirectory(config) && !config.name().equals("default")) {
+      Path directory = config.endpoint().spoolFolder().resolveSibling("default.rowan");
+      surveyor.lookForStoreIn(Endpoint.parse("", directory), member == null);
     }
     lastServed = member == null ? LastServed.read(recordFile(config)) : null;
     if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {
@@ -346,7 +345,7 @@ public final class Startup {
           .log(
               "this user may not read the database in which version 0.1 kept its store. If there is a store, stop Rowan and grant access to it");
     }
-    warnOfOtherBackend(plan);
+    warnOfOtherStores(survey, plan);
     if (plan instanceof Serve serve) {
       for (Foreign unused : serve.unused()) {
         LOG.atWarn()
@@ -374,24 +373,19 @@ public final class Startup {
     }
   }
 
-  /** A change between a file and a database server is usually deliberate, so it is not refused. */
-  private void warnOfOtherBackend(Open plan) {
-    Path directory = requireNonNull(recordFile(config).toAbsolutePath().getParent());
-    Path file = directory.resolve(Endpoint.DEFAULT_FILE);
-    Path record = LastServed.file(config.endpoint(), directory);
-    if (plan.store() instanceof Endpoint.Server
-        && plan instanceof StartEmpty
-        && Files.exists(file)) {
+  /** A change of the name or the backend is usually deliberate, so it is not refused. */
+  private void warnOfOtherStores(Survey survey, Open plan) {
+    Set<String> traces = new LinkedHashSet<>();
+    survey.otherStores().forEach(store -> traces.add(store.location().toString()));
+    if (member == null) {
+      FormerStores.find(config, plan instanceof StartEmpty)
+          .forEach(at -> traces.add(at.toString()));
+    }
+    if (!traces.isEmpty() && !flags.beginEmpty()) {
       LOG.atWarn()
-          .addKeyValue("file", file)
-          .log("the database starts empty, and this store is not used. rowan copy moves it");
-    } else if (plan.store() instanceof Endpoint.Sqlite
-        && config.stateDir() == null
-        && Files.exists(record)) {
-      LOG.atWarn()
-          .addKeyValue("record", record)
+          .addKeyValue("files", traces)
           .log(
-              "this server has used a database before, and now serves a file. Check --endpoint, or delete the record");
+              "these files belong to another store, which is not served. Check --endpoint, --name and --data-dir, or move the files away");
     }
   }
 
@@ -426,7 +420,7 @@ public final class Startup {
   /** An import also fails if another instance was first. That one's store is served then. */
   private void importKine(Survey survey, Endpoint kine, Endpoint target)
       throws LogException, StartException {
-    switch (KineImport.takeOver(kine, target, config.limits().requestBytesMax())) {
+    switch (KineImport.takeOver(kine, target, config.limits().requestBytesMax(), stopAsked)) {
       case Takeover.Imported _ -> {
         filled = "it was imported from kine's table in " + kine;
         if (!kine.equals(survey.endpoint()) || kine instanceof Endpoint.Server) {

@@ -5,6 +5,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;
+import dev.rowan.server.start.Finding.RowanStore;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,6 +60,14 @@ record Survey(
   /** kine's table inside the file that the endpoint names; null if there is none. */
   @Nullable KineData kineInFile() {
     return endpoint instanceof Endpoint.Sqlite ? kineAt(endpoint) : null;
+  }
+
+  /** Rowan's stores among the neighbours. */
+  List<RowanStore> otherStores() {
+    return neighbours.stream()
+        .filter(RowanStore.class::isInstance)
+        .map(RowanStore.class::cast)
+        .toList();
   }
 
   @Nullable EtcdData etcd() {

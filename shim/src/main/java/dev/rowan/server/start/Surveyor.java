@@ -52,6 +52,7 @@ final class Surveyor {
 
   private @Nullable LastServed vanished;
   private @Nullable Endpoint unnamed;
+  private boolean unnamedIfServed;
   private boolean archiveEmpty;
   private @Nullable LogException moveFailure;
 
@@ -79,9 +80,14 @@ final class Surveyor {
     return formerDatabase != null && formerDatabase.deniesAccess() ? formerDatabase : null;
   }
 
-  /** Names the store that this server had before it got a name. */
-  void lookForStoreIn(Endpoint location) {
+  /**
+   * Names the store of a server without a name, which is also where imports go by default.
+   *
+   * @param served whether it matters even if it was served, unless this server has a store
+   */
+  void lookForStoreIn(Endpoint location, boolean served) {
     unnamed = location;
+    unnamedIfServed = served;
   }
 
   void foundVanished(LastServed record) {
@@ -226,10 +232,12 @@ final class Surveyor {
         }
       }
     }
+    if (unnamed != null
+        && store(unnamed) instanceof RowanStore store
+        && (!store.wasServed() || (empty && unnamedIfServed))) {
+      found.add(store);
+    }
     if (empty) {
-      if (unnamed != null) {
-        addIfStore(found, unnamed);
-      }
       addImported(found, own.file());
       addRemains(found, own.file());
     }

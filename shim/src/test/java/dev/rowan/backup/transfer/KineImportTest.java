@@ -22,6 +22,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -134,15 +135,26 @@ class KineImportTest {
   }
 
   @Test
+  void stopDuringTheWaitForKineLeavesNoStore() throws Exception {
+    makeTable();
+    row(1, "/a", true, false, 0, 0);
+    var stopAsked = CompletableFuture.completedFuture(true);
+
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, stopAsked))
+        .isInstanceOf(KineImport.Takeover.Rejected.class);
+    assertThat(target().findStore(List.of())).isNull();
+  }
+
+  @Test
   void aKineIsTakenOver() throws Exception {
     makeTable();
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
 
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isEqualTo(new KineImport.Takeover.Imported());
     // Another instance came later.
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isInstanceOfSatisfying(
             KineImport.Takeover.DatabaseFailed.class,
             failed -> assertThat(failed.cause()).isInstanceOf(LogException.Conflict.class));
@@ -163,12 +175,13 @@ class KineImportTest {
           writer.scheduleWithFixedDelay(
               () -> write(next.incrementAndGet()), 0, 100, TimeUnit.MILLISECONDS);
 
-      assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+      assertThat(
+              KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
           .isInstanceOfSatisfying(
               KineImport.Takeover.Rejected.class,
               rejected -> assertThat(rejected.message()).contains("a kine still writes to"));
     }
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE))
+    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isEqualTo(new KineImport.Takeover.Imported());
 
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());

@@ -12,6 +12,7 @@ import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.backup.snapshot.bolt.BoltWriter;
+import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -251,7 +252,7 @@ class RefusalsTest {
 
     assertThat(refusal(single(data, "--name=a", flag)))
         .contains(
-            "stop all 2 members of that etcd cluster",
+            "stop the clients, and then all 2 members of that etcd cluster",
             "run: rowan restore COPY --data-dir %s --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2381"
                 .formatted(data));
   }
@@ -265,6 +266,24 @@ class RefusalsTest {
 
     assertThat(refusal(single(data.resolveSibling("one.rowan"), "--name=one")))
         .startsWith(unnamed.resolve("rowan.db") + " has a store already");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void namedStoreWithoutAWriteDoesNotHideAnImportIntoTheDefaultName(boolean member)
+      throws Exception {
+    String peer = "http://127.0.0.1:" + Ports.free();
+    data = data.resolveSibling("a.rowan");
+    List<String> named = member ? member(peer) : single(data, "--name=a");
+    Running.start(named, Map.of()).close();
+    Path elsewhere = folder.resolve("kine.db");
+    Fixtures.kine(elsewhere, 1);
+    Path imported = folder.resolve("default.rowan/rowan.db");
+    var _ =
+        KineImport.read(
+            new Endpoint.Sqlite(elsewhere), new Endpoint.Sqlite(imported), Progress.IGNORED);
+
+    assertThat(refusal(named)).startsWith(imported + " has a store already");
   }
 
   @Test

@@ -1,0 +1,74 @@
+package dev.rowan.server.start;
+
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.server.config.KineFlags;
+import dev.rowan.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the files that a server has left under another name or endpoint. Several servers may share
+ * a working directory, so these files prove nothing.
+ */
+final class FormerStores {
+  private static final Logger LOG = LoggerFactory.getLogger(FormerStores.class);
+
+  private FormerStores() {}
+
+  /** Whether the store's location depends on {@code --name}. */
+  static boolean isInDefaultDirectory(ServerConfig config) {
+    return config.endpoint() instanceof Endpoint.Sqlite(Path file)
+        && file.endsWith(Path.of(config.name() + ".rowan", Endpoint.DEFAULT_FILE));
+  }
+
+  /**
+   * Lists other stores, and records of databases.
+   *
+   * @param empty whether the server's store is new. Otherwise only its own record counts
+   */
+  static Set<Path> find(ServerConfig config, boolean empty) {
+    Endpoint own = config.endpoint();
+    Path ownFile = own instanceof Endpoint.Sqlite(Path file) ? absolute(file) : null;
+    Set<Path> directories = new LinkedHashSet<>();
+    directories.add(absolute(Startup.recordFile(config).resolveSibling("")));
+    Set<Path> found = new LinkedHashSet<>();
+    Path kineFile = absolute(KineFlags.DEFAULT_FILE);
+    if (empty && (ownFile == null || ownFile.equals(kineFile) || isInDefaultDirectory(config))) {
+      addDefaultDirectories(directories);
+      if (Files.exists(kineFile)) {
+        found.add(kineFile);
+      }
+    }
+    for (Path directory : directories) {
+      Path store = directory.resolve(Endpoint.DEFAULT_FILE);
+      if (empty && Files.exists(store)) {
+        found.add(store);
+      }
+      Path file = LastServed.file(own, directory);
+      LastServed record = empty || ownFile != null ? LastServed.read(file) : null;
+      if (record != null && record.location() != LastServed.location(own)) {
+        found.add(file);
+      }
+    }
+    found.remove(ownFile);
+    return found;
+  }
+
+  private static void addDefaultDirectories(Set<Path> directories) {
+    try (var all = Files.newDirectoryStream(absolute(Path.of("")), "*.rowan")) {
+      all.forEach(directories::add);
+    } catch (IOException | DirectoryIteratorException e) {
+      LOG.debug("the working directory cannot be listed", e);
+    }
+  }
+
+  private static Path absolute(Path path) {
+    return path.toAbsolutePath().normalize();
+  }
+}
