@@ -390,22 +390,27 @@ final class PredecessorIT {
   @Test
   void changeBetweenAFileAndADatabaseServerIsLogged() throws Exception {
     Path folder = Server.newFolder("change");
-    String urls = "ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + Ports.free();
     String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
     String warning = "these files belong to another store";
 
-    assertThat(logOfAStart(folder, urls)).doesNotContain(warning);
-    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", database))
+    assertThat(logOfAStart(folder)).doesNotContain(warning);
+    assertThat(logOfAStart(folder, "ETCD_NAME=one", database))
         .contains(warning, "default.rowan/rowan.db");
-    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", database)).doesNotContain(warning);
-    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one", "ETCD_BEGIN_EMPTY=true"))
+    assertThat(logOfAStart(folder, "ETCD_NAME=one", database)).doesNotContain(warning);
+    assertThat(logOfAStart(folder, "ETCD_NAME=one", "ETCD_BEGIN_EMPTY=true"))
         .doesNotContain(warning);
-    assertThat(logOfAStart(folder, urls, "ETCD_NAME=one"))
-        .contains(warning, "one.rowan/last-served");
+    assertThat(logOfAStart(folder, "ETCD_NAME=one")).contains(warning, "one.rowan/last-served");
   }
 
   private static String logOfAStart(Path folder, String... variables) {
-    try (ServerProcess process = in(folder, Launcher.script(), variables).awaitReady()) {
+    int port = Ports.free();
+    String[] all =
+        Stream.concat(
+                Stream.of("ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + port), Stream.of(variables))
+            .toArray(String[]::new);
+    try (ServerProcess process = in(folder, Launcher.script(), all).awaitReady();
+        Client client = Client.connect(port)) {
+      var _ = client.kv().put(Requests.put("k", "v").build());
       assertThat(process.terminate()).isZero();
       return process.lastLog();
     }

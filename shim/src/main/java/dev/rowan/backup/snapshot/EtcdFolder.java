@@ -70,7 +70,7 @@ public final class EtcdFolder {
           folder
               + " lacks the last changes, which etcd had no time to write: start that etcd once"
               + " more, stop it with SIGTERM, and try again. That doesn't help a member of a cluster without"
-              + " its majority, or etcd 3.4: start all members, and restore a snapshot of them instead."
+              + " its majority, or etcd 3.4: start all members without their clients, and restore a snapshot of them instead."
               + " Another member's directory may be older");
     }
     return store;

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -164,7 +165,7 @@ public final class KineImport {
     /**
      * Checks the source.
      *
-     * @param leased whether any key has a lease
+     * @param leased whether any key has a lease, or is one of Kubernetes' Lease objects
      * @param openedNanos when the table was read first, in {@link System#nanoTime}
      */
     void check(long revision, boolean leased, long openedNanos)
@@ -181,10 +182,10 @@ public final class KineImport {
     try (RestoreTarget target = RestoreTarget.open(to)) {
       target.limitRequests(requestBytesMax);
       long opened = System.nanoTime();
-      Set<Long> leases = new TreeSet<>();
-      long revision = copy(from, target, leases, progress);
+      var leased = new AtomicBoolean();
+      long revision = copy(from, target, () -> leased.set(true), progress);
       target.add(origin(from, revision, revision).row());
-      lastCheck.check(revision, !leases.isEmpty(), opened);
+      lastCheck.check(revision, leased.get(), opened);
       return target.finish(revision, revision);
     }
   }
@@ -195,14 +196,18 @@ public final class KineImport {
     }
   }
 
-  /** Returns kine's revision, and collects the leases. */
-  private static long copy(Endpoint from, RestoreTarget target, Set<Long> leases, Progress progress)
+  /** Returns kine's revision. Calls {@code leased} for each key that shows a lease in use. */
+  private static long copy(Endpoint from, RestoreTarget target, Runnable leased, Progress progress)
       throws LogException {
+    Set<Long> leases = new TreeSet<>();
     try (KineTable table = from.openKine()) {
       table.rows(row -> {
         target.add(row);
         if (row.leaseId() != 0) {
           leases.add(row.leaseId());
+        }
+        if (row.leaseId() != 0 || row.key().toStringUtf8().contains("/leases/")) {
+          leased.run();
         }
         progress.at(row.revision(), table.revision());
       });
