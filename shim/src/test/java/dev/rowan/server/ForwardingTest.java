@@ -17,6 +17,8 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.KVGrpc.KVBlockingStub;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -110,6 +112,22 @@ class ForwardingTest {
 
     assertThat(get(written).getHeader().getRevision())
         .isEqualTo(serializable(members.other).getKvs(0).getModRevision());
+  }
+
+  @Test
+  void renewalIsAnsweredWhileTheMemberThatWasAskedLags() throws Exception {
+    var grant = LeaseGrantRequest.newBuilder().setTTL(100).build();
+    long lease = LeaseGrpc.newBlockingStub(members.other.channel()).leaseGrant(grant).getID();
+    members.other.access.hold();
+    var _ = KVGrpc.newBlockingStub(members.one.channel()).put(put("unread"));
+    var answer = new TestCall<LeaseKeepAliveResponse>();
+
+    LeaseGrpc.newStub(members.other.channel())
+        .leaseKeepAlive(answer)
+        .onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
+    assertThat(get(answer.answer).getTTL()).isEqualTo(100);
+    assertThat(serializable(members.other).getKvsList()).isEmpty();
   }
 
   @Test

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the commands of this member's clients to the leader, and answers them once this member
- * has applied their changes. So a client reads its own writes at this member. {@link
- * ForwardedCommands} has the states of a command.
+ * has applied their changes. So a client reads its own writes at this member. Only renewals of
+ * leases are answered at once. {@link ForwardedCommands} has the states of a command.
  *
  * <pre>
  * waiting    put a, put b, grant c      one call takes them all
@@ -190,7 +190,19 @@ final class CommandForwarder implements Forwarding {
       handleUnknownOutcome(
           call, new InvalidProtocolBufferException("not as many answers as commands"));
     } else if (commands.arrived(call, reply)) {
+      answerRenewals(call.commands(), reply);
       read(reply.getPosition());
+    }
+  }
+
+  /**
+   * A renewal changes no key. Its client would give the lease up while a slow member catches up.
+   */
+  private void answerRenewals(List<QueuedCommand<?>> sent, Reply reply) {
+    for (int i = 0; i < sent.size(); i++) {
+      if (sent.get(i).command() instanceof Command.LeaseKeepAlive) {
+        answer(sent.get(i), reply.getAnswers(i), AnswerCodec.ownHeader(identity));
+      }
     }
   }
 
