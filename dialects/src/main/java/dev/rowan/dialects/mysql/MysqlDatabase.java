@@ -55,9 +55,7 @@ public final class MysqlDatabase extends ServerDatabase {
   private static final String LONG_SESSION =
       SESSION
           + " /*!80003 , SESSION max_execution_time = 0 */"
-          + " /*M!100601 , SESSION max_statement_time = 0, SESSION idle_transaction_timeout = 0,"
-          + " SESSION idle_write_transaction_timeout = 0,"
-          + " SESSION idle_readonly_transaction_timeout = 0 */";
+          + " /*M!100601 , SESSION max_statement_time = 0 */";
 
   /** Defaults of options that the endpoint doesn't set. Times are in ms. */
   private static final Map<String, String> DEFAULTS =

@@ -44,8 +44,6 @@ final class PostgresFilling extends ServerFilling {
     connection.setNetworkTimeout(Runnable::run, (int) COMMIT_MAX.toMillis());
     try (Statement statement = connection.createStatement()) {
       statement.execute(PostgresDatabase.NO_LIMITS_IN_TRANSACTION);
-      // The transaction is idle whenever the source is slow.
-      statement.execute("SET LOCAL idle_in_transaction_session_timeout = 0");
     }
   }
 

@@ -111,23 +111,6 @@ final class PostgresTimeoutsTest {
   }
 
   @Test
-  void importThatWaitsForItsSourceOutlastsTheLimitOfIdleTransactions() throws Exception {
-    String recent =
-        "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"
-            + " AND now() - state_change < interval '1 s' AND datname = '"
-            + database
-            + "'";
-    limit("idle_in_transaction_session_timeout");
-    try (SharedLog empty = open("false");
-        Filling filling = empty.fill()) {
-      filling.add(List.of(new Batches(log.head()).put("a", "1")), List.of());
-      await().until(() -> Server.number("postgres", recent) == 0);
-
-      assertThat(filling.finish(2, -1, 1).revision()).isEqualTo(2);
-    }
-  }
-
-  @Test
   void readingKinesTableOutlastsThem() throws Exception {
     Server.execute(database, "CREATE TABLE kine (id BIGSERIAL PRIMARY KEY)");
     Endpoint endpoint = new Endpoint.Postgres(Server.host(), database, Server.login());

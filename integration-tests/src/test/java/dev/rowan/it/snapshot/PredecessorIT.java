@@ -277,6 +277,17 @@ final class PredecessorIT {
     }
   }
 
+  @Test
+  void waitForAnotherKineOutlastsTheLimitOfIdleTransactions() throws Exception {
+    String database = newKine(Product.POSTGRES);
+    execute(database.toLowerCase(Locale.ROOT), "UPDATE kine SET lease = 3600");
+
+    try (Server rowan = inPlaceOfKine(database + "?idle_in_transaction_session_timeout=8000");
+        Client client = rowan.client()) {
+      assertThat(values(client)).containsExactly("one");
+    }
+  }
+
   private static Server inPlaceOfKine(String endpoint, String... variables) {
     int port = Ports.free();
     ServerProcess process = startAsKine(endpoint, port, variables).awaitReady();

@@ -103,8 +103,7 @@ public final class KineImport {
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
     try {
-      return read(
-          from, to, StoreConfig.DEFAULTS.limits().requestBytesMax(), progress, (_, _, _) -> {});
+      return read(from, to, StoreConfig.DEFAULTS.limits().requestBytesMax(), progress, () -> {});
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
@@ -116,21 +115,43 @@ public final class KineImport {
   private static RestoreReport readIdle(
       Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopAsked)
       throws LogException, CommandException {
+    long began = System.nanoTime();
+    long first = revisionOf(from);
+    // The long wait comes first, because a server may limit how long a transaction idles.
+    if (from instanceof Endpoint.Server && hasLeases(from)) {
+      pause(QUIET_WITH_LEASES.minusNanos(System.nanoTime() - began), stopAsked);
+      checkUnchanged(from, first);
+    }
     return read(
         from,
         to,
         requestBytesMax,
         Progress.IGNORED,
-        (revision, leased, openedNanos) -> {
-          Duration quiet = leased && from instanceof Endpoint.Server ? QUIET_WITH_LEASES : QUIET;
-          pause(quiet.minusNanos(System.nanoTime() - openedNanos), stopAsked);
-          if (revisionOf(from) != revision) {
-            throw new CommandException(
-                "a kine still writes to "
-                    + from
-                    + ": stop every kine on it, and start Rowan again");
-          }
+        () -> {
+          pause(QUIET.minusNanos(System.nanoTime() - began), stopAsked);
+          checkUnchanged(from, first);
         });
+  }
+
+  private static void checkUnchanged(Endpoint kine, long revision)
+      throws LogException, CommandException {
+    if (revisionOf(kine) != revision) {
+      throw new CommandException(
+          "a kine still writes to " + kine + ": stop every kine on it, and start Rowan again");
+    }
+  }
+
+  /** Whether any key has a lease, or is one of Kubernetes' Lease objects. */
+  private static boolean hasLeases(Endpoint kine) throws LogException {
+    var found = new AtomicBoolean();
+    try (KineTable table = kine.openKine()) {
+      table.rows(row -> {
+        if (row.leaseId() != 0 || row.key().toStringUtf8().contains("/leases/")) {
+          found.set(true);
+        }
+      });
+    }
+    return found.get();
   }
 
   /** Whether a kine has written since an import. A database server may have several. */
@@ -162,14 +183,7 @@ public final class KineImport {
 
   /** Runs after everything was written, and before it is committed. */
   private interface LastCheck {
-    /**
-     * Checks the source.
-     *
-     * @param leased whether any key has a lease, or is one of Kubernetes' Lease objects
-     * @param openedNanos when the table was read first, in {@link System#nanoTime}
-     */
-    void check(long revision, boolean leased, long openedNanos)
-        throws LogException, CommandException;
+    void check() throws LogException, CommandException;
   }
 
   private static RestoreReport read(
@@ -181,11 +195,9 @@ public final class KineImport {
     // Two connections must do, and creating the target's tables needs both.
     try (RestoreTarget target = RestoreTarget.open(to)) {
       target.limitRequests(requestBytesMax);
-      long opened = System.nanoTime();
-      var leased = new AtomicBoolean();
-      long revision = copy(from, target, () -> leased.set(true), progress);
+      long revision = copy(from, target, progress);
       target.add(origin(from, revision, revision).row());
-      lastCheck.check(revision, leased.get(), opened);
+      lastCheck.check();
       return target.finish(revision, revision);
     }
   }
@@ -196,8 +208,8 @@ public final class KineImport {
     }
   }
 
-  /** Returns kine's revision. Calls {@code leased} for each key that shows a lease in use. */
-  private static long copy(Endpoint from, RestoreTarget target, Runnable leased, Progress progress)
+  /** Returns kine's revision. */
+  private static long copy(Endpoint from, RestoreTarget target, Progress progress)
       throws LogException {
     Set<Long> leases = new TreeSet<>();
     try (KineTable table = from.openKine()) {
@@ -205,9 +217,6 @@ public final class KineImport {
         target.add(row);
         if (row.leaseId() != 0) {
           leases.add(row.leaseId());
-        }
-        if (row.leaseId() != 0 || row.key().toStringUtf8().contains("/leases/")) {
-          leased.run();
         }
         progress.at(row.revision(), table.revision());
       });
