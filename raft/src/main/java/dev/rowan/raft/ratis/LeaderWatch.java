@@ -71,10 +71,6 @@ final class LeaderWatch {
     Members members = leadership.members();
     boolean othersAhead = members.majority(id -> answering.getOrDefault(id, -1L) > flushed);
     long now = System.nanoTime();
-    slowFlushes.checkOthers(
-        leadership.last().index(),
-        index -> members.majority(id -> answering.getOrDefault(id, -1L) >= index),
-        now);
     if (slowFlushes.check(flushed, othersAhead, now)) {
       slowUntilNanos = now + STALLED_ELECTIONS * election.toNanos();
       LOG.warn("this leader's disk is much slower than the others', so another member should lead");

@@ -1,7 +1,6 @@
 package dev.rowan.raft.ratis;
 
 import java.time.Duration;
-import java.util.function.LongPredicate;
 
 /**
  * Detects a leader's disk that is much slower than the others'. Each write waits for that disk,
@@ -17,11 +16,6 @@ final class SlowFlushes {
   /** The last time at which the leader had flushed, or the others were not ahead of it. */
   private long levelNanos;
 
-  /** An entry that the others are writing, and since when. */
-  private long sentIndex = -1;
-
-  private long sentNanos;
-
   private boolean counted;
   private int slow;
 
@@ -30,22 +24,6 @@ final class SlowFlushes {
    */
   SlowFlushes(Duration limit) {
     limitNanos = limit.toNanos();
-  }
-
-  /**
-   * Forgets the slow flushes if the others are slow too. An election would then cost more than
-   * another leader gains.
-   *
-   * @param othersHave whether a majority without the leader has an entry on disk
-   */
-  void checkOthers(long lastIndex, LongPredicate othersHave, long nowNanos) {
-    if (othersHave.test(sentIndex)) {
-      sentIndex = lastIndex;
-      sentNanos = nowNanos;
-    } else if (nowNanos - sentNanos > limitNanos / 4) {
-      slow = 0;
-      sentIndex = Math.min(sentIndex, lastIndex); // the log may have been cut
-    }
   }
 
   /**

@@ -31,21 +31,4 @@ class SlowFlushesTest {
 
     assertThat(found).isEqualTo(stepsDown);
   }
-
-  @ParameterizedTest
-  @CsvSource({"100, true", "800, false"})
-  void slowLeaderStaysIfTheOthersAreSlowToo(int othersMillis, boolean stepsDown) {
-    var flushes = new SlowFlushes(Duration.ofSeconds(1));
-    boolean found = false;
-
-    for (long millis = 0; millis < 30_000; millis += 100) {
-      long flushed = millis / 3000;
-      long others = millis % 3000 >= othersMillis ? flushed + 1 : flushed;
-      long now = TimeUnit.MILLISECONDS.toNanos(millis);
-      flushes.checkOthers(flushed + 1, index -> others >= index, now);
-      found |= flushes.check(flushed, others > flushed, now);
-    }
-
-    assertThat(found).isEqualTo(stepsDown);
-  }
 }
