@@ -5,7 +5,6 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
-import dev.rowan.backup.snapshot.SnapshotBucket;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -156,11 +155,10 @@ public final class KineImport {
 
   /** Whether a kine has written since an import. A database server may have several. */
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
-    if (kine instanceof Endpoint.Server) {
-      boolean leased = imported.meta().getOrDefault(SnapshotBucket.LEASE, 0L) > 0;
-      pause(leased ? QUIET_WITH_LEASES : QUIET, new CompletableFuture<>());
-    }
     try {
+      if (kine instanceof Endpoint.Server) {
+        pause(hasLeases(kine) ? QUIET_WITH_LEASES : QUIET, new CompletableFuture<>());
+      }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {
       return false; // the import itself has succeeded
