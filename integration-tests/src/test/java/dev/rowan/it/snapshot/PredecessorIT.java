@@ -405,6 +405,7 @@ final class PredecessorIT {
     String warning = "these files belong to another store";
 
     assertThat(logOfAStart(folder)).doesNotContain(warning);
+    assertThat(logOfAStart(folder, "ETCD_DATA_DIR=other")).contains(warning);
     assertThat(logOfAStart(folder, "ETCD_NAME=one", database))
         .contains(warning, "default.rowan/rowan.db");
     assertThat(logOfAStart(folder, "ETCD_NAME=one", database)).doesNotContain(warning);

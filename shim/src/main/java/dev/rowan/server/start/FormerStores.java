@@ -30,25 +30,27 @@ final class FormerStores {
   /**
    * Lists other stores, and records of databases.
    *
-   * @param empty whether the server's store is new. Otherwise only its own record counts
+   * @param empty whether the server's store has no write. Otherwise only a file's server looks, and
+   *     only for the record of a database that it may have used
+   * @param member whether the other members of a quorum may share the working directory
    */
-  static Set<Path> find(ServerConfig config, boolean empty) {
+  static Set<Path> find(ServerConfig config, boolean empty, boolean member) {
     Endpoint own = config.endpoint();
     Path ownFile = own instanceof Endpoint.Sqlite(Path file) ? absolute(file) : null;
+    Path kineFile = absolute(KineFlags.DEFAULT_FILE);
     Set<Path> directories = new LinkedHashSet<>();
     directories.add(absolute(Startup.recordFile(config).resolveSibling("")));
+    if (empty || kineFile.equals(ownFile)) {
+      directories.add(absolute(Path.of("default.rowan")));
+    }
     Set<Path> found = new LinkedHashSet<>();
-    Path kineFile = absolute(KineFlags.DEFAULT_FILE);
-    if (empty && (ownFile == null || ownFile.equals(kineFile) || isInDefaultDirectory(config))) {
+    if (empty && !member) {
       addDefaultDirectories(directories);
-      if (Files.exists(kineFile)) {
-        found.add(kineFile);
-      }
+      found.add(kineFile);
     }
     for (Path directory : directories) {
-      Path store = directory.resolve(Endpoint.DEFAULT_FILE);
-      if (empty && Files.exists(store)) {
-        found.add(store);
+      if (empty) {
+        found.add(directory.resolve(Endpoint.DEFAULT_FILE));
       }
       Path file = LastServed.file(own, directory);
       LastServed record = empty || ownFile != null ? LastServed.read(file) : null;
@@ -56,8 +58,16 @@ final class FormerStores {
         found.add(file);
       }
     }
-    found.remove(ownFile);
+    found.removeIf(file -> !Files.exists(file) || (ownFile != null && isSame(file, ownFile)));
     return found;
+  }
+
+  private static boolean isSame(Path one, Path other) {
+    try {
+      return Files.isSameFile(one, other);
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static void addDefaultDirectories(Set<Path> directories) {

@@ -122,7 +122,7 @@ final class Planner {
         survey.named() instanceof RowanStore store
             ? store.summary().revision() <= 1
             : survey.named() == null && survey.memberDirectory();
-    return !unwritten || flags.beginEmpty()
+    return !unwritten || flags.beginEmpty() || flags.role() == Role.MIRROR
         ? List.of()
         : List.copyOf(survey.otherStores().stream().filter(store -> !store.wasServed()).toList());
   }

@@ -345,7 +345,7 @@ public final class Startup {
           .log(
               "this user may not read the database in which version 0.1 kept its store. If there is a store, stop Rowan and grant access to it");
     }
-    warnOfOtherStores(survey, plan);
+    warnOfOtherStores(survey, store.head().revision() <= 1);
     if (plan instanceof Serve serve) {
       for (Foreign unused : serve.unused()) {
         LOG.atWarn()
@@ -374,13 +374,10 @@ public final class Startup {
   }
 
   /** A change of the name or the backend is usually deliberate, so it is not refused. */
-  private void warnOfOtherStores(Survey survey, Open plan) {
+  private void warnOfOtherStores(Survey survey, boolean empty) {
     Set<String> traces = new LinkedHashSet<>();
     survey.otherStores().forEach(store -> traces.add(store.location().toString()));
-    if (member == null) {
-      FormerStores.find(config, plan instanceof StartEmpty)
-          .forEach(at -> traces.add(at.toString()));
-    }
+    FormerStores.find(config, empty, member != null).forEach(at -> traces.add(at.toString()));
     if (!traces.isEmpty() && !flags.beginEmpty()) {
       LOG.atWarn()
           .addKeyValue("files", traces)
