@@ -9,6 +9,9 @@ import java.util.function.Consumer;
  * timeout changes, and only until there is a leader. Any thread.
  */
 final class ElectionTimeout {
+  /** The candidate syncs its folder, and the voter both its vote and its folder. */
+  static final int FSYNCS_PER_VOTE = 3;
+
   /** How many election timeouts a candidate waits at most. */
   private static final int ELECTIONS_MAX = 12;
 
@@ -39,14 +42,16 @@ final class ElectionTimeout {
     return election.multipliedBy(ELECTIONS_MAX / 2);
   }
 
-  /** Notes the time from the beginning of a term until a vote was granted. */
-  synchronized void granted(Duration after) {
-    if (after.compareTo(election) > 0) {
-      Duration wanted = after.multipliedBy(MARGIN);
-      Duration limit = election.multipliedBy(ELECTIONS_MAX);
-      setMax.accept(wanted.compareTo(limit) < 0 ? wanted : limit);
-      lengthened = true;
+  /** Notes how long a vote takes. Returns false if the usual timeout is long enough. */
+  synchronized boolean allowFor(Duration vote) {
+    if (vote.compareTo(election) <= 0) {
+      return false;
     }
+    Duration wanted = vote.multipliedBy(MARGIN);
+    Duration limit = election.multipliedBy(ELECTIONS_MAX);
+    setMax.accept(wanted.compareTo(limit) < 0 ? wanted : limit);
+    lengthened = true;
+    return true;
   }
 
   synchronized void leaderKnown() {

@@ -128,6 +128,8 @@ public final class Votes {
     long began = System.nanoTime();
     if (!request.getPreVote()) {
       sync(request.getCandidateTerm());
+      // If the voter's disk is as slow as this one, its vote may never be seen.
+      noteDelay(voter, since(began).multipliedBy(ElectionTimeout.FSYNCS_PER_VOTE));
     }
     boolean empty = empty();
     RequestVoteRequestProto sent =
@@ -151,14 +153,20 @@ public final class Votes {
   }
 
   private RequestVoteReplyProto timed(long voter, RequestVoteReplyProto reply, long beganNanos) {
-    Duration after = Duration.ofNanos(System.nanoTime() - beganNanos);
     if (reply.getServerReply().getSuccess()) {
-      timeout.granted(after);
-      if (after.compareTo(election) > 0) {
-        refusals.put(voter, "its vote came late: check the disks, or raise --election-timeout");
-      }
+      noteDelay(voter, since(beganNanos));
     }
     return reply;
+  }
+
+  private static Duration since(long nanos) {
+    return Duration.ofNanos(System.nanoTime() - nanos);
+  }
+
+  private void noteDelay(long voter, Duration delay) {
+    if (timeout.allowFor(delay)) {
+      refusals.put(voter, "its vote comes late: check the disks, or raise --election-timeout");
+    }
   }
 
   /** Waits for the other voters' answers, because one of them may have data. */

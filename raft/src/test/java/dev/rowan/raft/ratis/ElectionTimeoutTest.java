@@ -14,7 +14,7 @@ class ElectionTimeoutTest {
 
   @Test
   void timelyVoteChangesNothing() {
-    timeout.granted(Duration.ofMillis(900));
+    assertThat(timeout.allowFor(Duration.ofMillis(900))).isFalse();
     timeout.leaderKnown();
 
     assertThat(millis).isEmpty();
@@ -22,8 +22,8 @@ class ElectionTimeoutTest {
 
   @Test
   void lateVotesLengthenTheTimeoutUpToALimitUntilThereIsALeader() {
-    timeout.granted(Duration.ofSeconds(2));
-    timeout.granted(Duration.ofSeconds(5));
+    assertThat(timeout.allowFor(Duration.ofSeconds(2))).isTrue();
+    assertThat(timeout.allowFor(Duration.ofSeconds(5))).isTrue();
     timeout.leaderKnown();
 
     assertThat(millis).containsExactly(6000L, 12_000L, 1500L);
