@@ -115,7 +115,7 @@ final class Liveness {
         before != null
             && !same
             && elapsed <= RECENT.toMillis() + period.toMillis()
-            && (pulse == null || pulse.getState() == Pulse.State.RUNS);
+            && (pulse == null || (pulse.getState() != Pulse.State.STOPPED && !offered));
     witnessed |= alive;
     if (now.equals(asker.silent) || isGone(asker, claims, claim, pulse)) {
       return Verdict.GONE;
