@@ -127,9 +127,12 @@ public final class Votes {
     }
     long began = System.nanoTime();
     if (!request.getPreVote()) {
-      sync(request.getCandidateTerm());
-      // If the voter's disk is as slow as this one, its vote may never be seen.
-      noteDelay(voter, since(began).multipliedBy(ElectionTimeout.FSYNCS_PER_VOTE));
+      try {
+        sync(request.getCandidateTerm());
+      } finally {
+        // On a very slow disk, Ratis gives up and interrupts the sync, so no vote is ever seen.
+        noteDelay(voter, since(began).multipliedBy(ElectionTimeout.FSYNCS_PER_VOTE));
+      }
     }
     boolean empty = empty();
     RequestVoteRequestProto sent =
