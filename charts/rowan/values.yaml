@@ -141,6 +141,7 @@ extraArgs: []
 #  - --auto-compaction-retention=1h
 #  - --history-retention=24h
 #  - --quota-backend-bytes=8589934592
+#  - --quota-policy=fair # recommended for Kubernetes
 extraEnv: []
 #  - name: ETCD_LOG_LEVEL
 #    value: debug

@@ -126,13 +126,30 @@ groups:
           description: It refuses all writes.
           runbook: docs/troubleshooting.md#corrupt
       - alert: RowanNoSpace
-        expr: sum by (job, instance) (increase(grpc_server_handled_total{grpc_service=~"etcdserverpb.KV|etcdserverpb.Lease",grpc_method=~"Put|Txn|LeaseGrant",grpc_code="ResourceExhausted"}[5m])) > 0 and on (job, instance) rowan_build_info
+        expr: sum by (job, instance) (increase(grpc_server_handled_total{grpc_service=~"etcdserverpb.KV|etcdserverpb.Lease",grpc_method=~"Put|Txn|LeaseGrant",grpc_code="ResourceExhausted"}[5m])) > 0 and on (job, instance) rowan_build_info unless on (job) max_over_time(rowan_quota_refused_owners[10m])
         labels:
           severity: critical
         annotations:
           summary: Rowan at {{ $labels.instance }} refuses writes for lack of space.
           description: The NOSPACE alarm is raised, or the disk is full. Requests that are too large for a message count as well.
           runbook: docs/troubleshooting.md#nospace
+      - alert: RowanFillsQuickly
+        expr: rowan_quota_seconds_left < 3600
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.owner }} fills the store of Rowan at {{ $labels.instance }}."
+          description: At this rate, the store reaches its quota in {{ $value | humanizeDuration }}.
+          runbook: docs/troubleshooting.md#one-client-fills-the-store
+      - alert: RowanOwnerRefused
+        expr: max_over_time(rowan_quota_refused_owners[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: Rowan at {{ $labels.instance }} refuses writes to {{ $labels.owner }}.
+          description: These keys have filled the store up to its reserve, or have reached their limit. Other writes continue.
+          runbook: docs/troubleshooting.md#one-client-fills-the-store
       - alert: RowanQuotaNearlyFull
         expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 10m

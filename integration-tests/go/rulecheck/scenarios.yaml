@@ -42,6 +42,8 @@ tests:
         values: '0+100x40'
       - series: 'rowan_db_size_in_use_bytes{job="rowan",instance="a"}'
         values: '100x40'
+      - series: 'rowan_quota_seconds_left{job="rowan",instance="a",owner="/registry/pods/"}'
+        values: '90000x40'
       - series: 'etcd_server_quota_backend_bytes{job="rowan",instance="a"}'
         values: '1000x40'
       - series: 'rowan_watch_lag_revisions{job="rowan",instance="a"}'
@@ -92,6 +94,10 @@ tests:
       - eval_time: 40m
         alertname: RowanQuotaFull
       - eval_time: 40m
+        alertname: RowanFillsQuickly
+      - eval_time: 40m
+        alertname: RowanOwnerRefused
+      - eval_time: 40m
         alertname: RowanWatchBacklog
       - eval_time: 40m
         alertname: RowanQueue
@@ -103,6 +109,28 @@ tests:
         alertname: RowanOpenFiles
       - eval_time: 40m
         alertname: RowanHeapNearlyFull
+  - name: one owner fills the store and is refused, which is no outage
+    interval: 1m
+    input_series:
+      - series: 'rowan_build_info{job="rowan",instance="a"}'
+        values: '1x40'
+      - series: 'rowan_quota_seconds_left{job="rowan",instance="a",owner="/registry/events/shop/"}'
+        values: '900-60x10'
+      - series: 'rowan_quota_refused_owners{job="rowan",instance="a",owner="/registry/events/shop/"}'
+        values: '_x10 1x30'
+      - series: 'grpc_server_handled_total{job="rowan",instance="a",grpc_service="etcdserverpb.KV",grpc_method="Txn",grpc_code="ResourceExhausted"}'
+        values: '0x10 1+1x30'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RowanFillsQuickly
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a", owner: "/registry/events/shop/" }
+      - eval_time: 40m
+        alertname: RowanOwnerRefused
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a", owner: "/registry/events/shop/" }
+      - eval_time: 40m
+        alertname: RowanNoSpace
   - name: everything is wrong
     interval: 1m
     input_series:

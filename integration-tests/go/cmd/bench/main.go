@@ -85,7 +85,7 @@ func main() {
 }
 
 // modes are the flags that each choose what is measured.
-var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams"}
+var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood"}
 
 // positive are the flags whose number must be at least 1. For most, 0 is the default and means that the flag isn't set.
 var positive = []string{"rounds", "seconds", "soak", "large", "memory", "streams"}
@@ -169,6 +169,9 @@ func run() error {
 	}
 	if *streams > 0 {
 		return measureStreams()
+	}
+	if *flooding {
+		return measureFloods()
 	}
 	if *three {
 		return measureQuorum(size)

@@ -38,6 +38,9 @@ type period struct {
 	Held       bool    `json:"held"`
 	FirstError string  `json:"firstError"`
 
+	FailedRenewals int     `json:"failedRenewals"`
+	RenewalP99Ms   float64 `json:"renewalP99Ms"`
+
 	peak, anonymous, disk float64 // MiB of all members; peak is that of anonymous memory
 	processor             time.Duration
 }

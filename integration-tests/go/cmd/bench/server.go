@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -142,6 +143,9 @@ func (i *instance) startServer() (time.Duration, error) {
 // launch starts the server's process; a member of a quorum serves once enough others run.
 func (i *instance) launch() (err error) {
 	command := i.system.command(i.data(), i.address, i.url)
+	if *flooding {
+		command = slices.Concat(command, floodFlags(i.system))
+	}
 	if issuer != nil {
 		command = issuer.serve(i.system, command, i.address)
 	}

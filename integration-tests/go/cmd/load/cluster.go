@@ -222,7 +222,8 @@ func (c *cluster) offer(work chan<- func()) {
 func (c *cluster) renew(kv pb.KVClient, i int, due time.Time) {
 	node := &c.nodes[i]
 	defer node.busy.Store(false)
-	if revision, ok := c.write(kv, putTxn(leaseKey(i), c.lease, node.revision), due); ok {
+	revision, ok := c.write(kv, putTxn(leaseKey(i), c.lease, node.revision), due)
+	if c.countRenewal(due, ok); ok {
 		node.revision = revision
 	}
 }

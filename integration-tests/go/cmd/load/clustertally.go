@@ -20,6 +20,9 @@ type tally struct {
 	firstError      atomic.Pointer[error]
 	recent, total   spread
 
+	failedRenewals atomic.Int64
+	renewals       spread
+
 	lines      int   // printed so far
 	warmWrites int64 // answered during the warm-up
 }
@@ -36,6 +39,9 @@ type clusterLine struct {
 	Skipped    int64   `json:"skipped,omitempty"`
 	Held       bool    `json:"held,omitempty"`
 	FirstError string  `json:"firstError,omitempty"`
+
+	FailedRenewals int64   `json:"failedRenewals,omitempty"`
+	RenewalP99Ms   float64 `json:"renewalP99Ms,omitempty"`
 }
 
 // count also takes the latency of a failed write. Otherwise a server's latest answers would be missing from its p99.
@@ -47,6 +53,16 @@ func (t *tally) count(due time.Time, err error) {
 	}
 	if !due.Before(t.counted) {
 		t.recent.add(time.Since(due))
+	}
+}
+
+// countRenewal counts a write, which count has seen already, among the renewals of leases.
+func (t *tally) countRenewal(due time.Time, ok bool) {
+	if !ok {
+		t.failedRenewals.Add(1)
+	}
+	if !due.Before(t.counted) {
+		t.renewals.add(time.Since(due))
 	}
 }
 
@@ -89,6 +105,7 @@ func (t *tally) printTotal(answered time.Time, behind time.Duration) {
 	}
 	line := clusterLine{Workload: "cluster-total", Seconds: answered.Sub(t.counted).Seconds(), Latencies: t.total.figures(),
 		Writes: t.writes.Load() - t.warmWrites, BehindMs: millis(behind), Failed: t.failed.Load(), Skipped: t.skipped.Load()}
+	line.FailedRenewals, line.RenewalP99Ms = t.failedRenewals.Load()+line.Skipped, t.renewals.figures().P99Ms
 	line.Held = line.holds()
 	if err := t.firstError.Load(); err != nil {
 		line.FirstError = (*err).Error()

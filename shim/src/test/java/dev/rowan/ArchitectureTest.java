@@ -343,7 +343,6 @@ class ArchitectureTest {
             "dev.rowan.store.maintenance",
             "dev.rowan.backup.transfer",
             "dev.rowan.quorum",
-            "dev.rowan.store.resources",
             "dev.rowan.backup.archive",
             "dev.rowan.backup.continuous",
             "dev.rowan.backup.snapshot")

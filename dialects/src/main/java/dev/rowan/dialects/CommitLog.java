@@ -23,7 +23,7 @@ public interface CommitLog {
     void meta(MetaRow row);
 
     /** Takes a row. Version 0 is a deletion. The visitor may keep the array. */
-    void row(long id, byte[] key, long createRevision, long version, long leaseId);
+    void row(long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes);
   }
 
   /**

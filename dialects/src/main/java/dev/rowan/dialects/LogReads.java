@@ -50,7 +50,8 @@ public record LogReads(Connection connection, Sql sql) {
           check.run();
           long id = row.getLong(1);
           continuity.next(id);
-          visitor.row(id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5));
+          visitor.row(
+              id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getInt(6));
           return true;
         });
     continuity.end(head.revision());

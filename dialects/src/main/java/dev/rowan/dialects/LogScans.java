@@ -52,11 +52,6 @@ public interface LogScans {
    */
   List<@Nullable BareRow> bareRows(long[] ids) throws LogException;
 
-  /** Whether the database reads whole values for {@link #bareRows}, only to learn their lengths. */
-  default boolean readsValuesForLengths() {
-    return false;
-  }
-
   /**
    * Whether this is the file of a quorum's member that doesn't run. The others may have appended
    * more.

@@ -70,6 +70,23 @@ public interface LogUpkeep {
   /** The space that the store takes without its history, by the database's own count. */
   LogSize size() throws LogException;
 
+  /** How far {@link #size} can be trusted from one second to the next. Never blocks. */
+  default Sizing sizing() {
+    return Sizing.EXACT;
+  }
+
+  /** How a database determines its size. */
+  enum Sizing {
+    /** The size shows each commit and each pruning. */
+    EXACT,
+
+    /** The size comes from statistics, which lag behind. Rows take at least their own bytes. */
+    ESTIMATED,
+
+    /** Large values are compressed, and pruned rows count until {@link #defragment} has run. */
+    COMPRESSED
+  }
+
   /**
    * Space of a store.
    *

@@ -18,7 +18,8 @@ public record Loaded(Head head, List<LogRow> rows, List<MetaRow> meta) {
               }
 
               @Override
-              public void row(long id, byte[] key, long created, long version, long leaseId) {
+              public void row(
+                  long id, byte[] key, long created, long version, long leaseId, int valueBytes) {
                 ByteString bytes = ByteString.copyFrom(key);
                 rows.add(new LogRow(id, bytes, ByteString.EMPTY, created, version, leaseId));
               }

@@ -79,7 +79,8 @@ final class Measure {
           public void meta(MetaRow row) {}
 
           @Override
-          public void row(long id, byte[] key, long created, long version, long leaseId) {
+          public void row(
+              long id, byte[] key, long created, long version, long leaseId, int valueBytes) {
             rows[0]++;
           }
         });

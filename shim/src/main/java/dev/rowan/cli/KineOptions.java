@@ -168,6 +168,8 @@ final class KineOptions {
     store(env);
     limitRequests(env);
     Flags flags = Flags.read(translated, env);
+    // kine has no alarm that its users would know to disarm.
+    flags.defaultTo(Flag.QUOTA_POLICY, "fair");
     for (String option : ignoredOptions) {
       flags.note(
           "the endpoint's option " + option + " has no effect in Rowan",

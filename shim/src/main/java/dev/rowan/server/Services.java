@@ -94,7 +94,7 @@ final class Services {
    * @param threads collect the metrics
    */
   Pages pages(Metrics metrics, HealthMetrics checks, Executor threads) {
-    metrics.registry().register(store.resourceMetrics(this::isPublic));
+    store.resourceMetrics(this::isPublic).forEach(metrics.registry()::register);
     Health health =
         new Health(store::whenHealthy, store::view, store::alarms, store.leadership(), checks);
     var versions = new Pages.Versions(Version.ETCD, Version.ETCD_CLUSTER, Version.ETCD_STORAGE);

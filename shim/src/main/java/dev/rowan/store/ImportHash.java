@@ -18,7 +18,12 @@ public final class ImportHash implements LogScans.ScanVisitor {
   /** Notes a row that was written. */
   public void add(LogRow row) {
     index.load(
-        row.key().toByteArray(), row.id(), row.createRevision(), row.version(), row.leaseId());
+        row.key().toByteArray(),
+        row.id(),
+        row.createRevision(),
+        row.version(),
+        row.leaseId(),
+        row.value().size());
   }
 
   /** Notes the head that was written. A scan of the log must follow. */

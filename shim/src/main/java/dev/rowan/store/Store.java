@@ -61,9 +61,11 @@ import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.store.request.Upstream;
 import dev.rowan.store.request.WatchFrame;
 import dev.rowan.store.watch.WatchRequests;
+import dev.rowan.telemetry.metrics.QuotaMetrics;
 import dev.rowan.telemetry.metrics.ResourceMetrics;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.prometheus.metrics.model.registry.MultiCollector;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -497,12 +499,14 @@ public final class Store implements AutoCloseable {
   /** Lists what fills the store below a prefix, as far as the caller may read it. */
   public HistoryResourcesResponse.Builder resources(
       ByteString prefix, Predicate<ByteString> readable) {
-    return parts.resources.list(prefix, readable);
+    return parts.resources.list(prefix, readable).setQuota(parts.quotaReport.state(readable));
   }
 
   /** The same as metrics, which name only the prefixes that are shown. */
-  public ResourceMetrics resourceMetrics(Predicate<String> shown) {
-    return new ResourceMetrics(() -> parts.resources.forMetrics(shown));
+  public List<MultiCollector> resourceMetrics(Predicate<String> shown) {
+    return List.of(
+        new ResourceMetrics(() -> parts.resources.forMetrics(shown)),
+        new QuotaMetrics(parts.quotaReport::state, shown));
   }
 
   /**

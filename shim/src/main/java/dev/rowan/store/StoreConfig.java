@@ -1,11 +1,13 @@
 package dev.rowan.store;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Retention;
 import dev.rowan.store.request.Caller;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,27 +49,15 @@ public record StoreConfig(
           null,
           FailoverConfig.DEFAULTS);
 
-  /** What happens when the store reaches its quota. */
-  public enum QuotaPolicy {
+  /**
+   * What happens when the store reaches its quota.
+   *
+   * @param fair whether only the owners that fill the store are refused
+   * @param limits the most bytes below some prefixes; empty unless the policy is fair
+   */
+  public record QuotaPolicy(boolean fair, Map<ByteString, Long> limits) {
     /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
-    ALARM,
-    /** Only the requests that don't fit are rejected, so writes resume once there is room. */
-    REJECT
-  }
-
-  public StoreConfig with(QuotaPolicy policy) {
-    return new StoreConfig(
-        requestTimeout,
-        leaseGrace,
-        progressInterval,
-        simpleTokenTtl,
-        signedTokens,
-        limits,
-        quotaBytes,
-        policy,
-        compaction,
-        history,
-        failover);
+    public static final QuotaPolicy ALARM = new QuotaPolicy(false, Map.of());
   }
 
   public StoreConfig with(FailoverConfig other) {

@@ -29,6 +29,7 @@ import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.maintenance.ChargedSize;
 import dev.rowan.store.maintenance.CompactionHashes;
 import dev.rowan.store.maintenance.Defragmenter;
 import dev.rowan.store.maintenance.HashCalls;
@@ -38,12 +39,13 @@ import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.quota.EarlyCompaction;
+import dev.rowan.store.quota.FairQuota;
+import dev.rowan.store.quota.QuotaReport;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Upstream;
-import dev.rowan.store.resources.ResourceSizes;
-import dev.rowan.store.resources.ResourceWrites;
 import dev.rowan.store.resources.Resources;
 import dev.rowan.store.watch.WatchHub;
 import dev.rowan.store.watch.WatchedStore;
@@ -79,6 +81,7 @@ final class StoreParts {
   final Pruner pruner;
   final StoreSize size;
   final Quota quota;
+  final QuotaReport quotaReport;
   final HashCalls hashes;
   final Defragmenter defragmenter;
   final HistoryStore history;
@@ -105,6 +108,10 @@ final class StoreParts {
   final Cluster cluster;
   private final CompactionHashes compactionHashes;
   private final Pace pace;
+  private final ChargedSize charged;
+
+  /** Null unless the quota policy is fair. */
+  private final @Nullable EarlyCompaction earlyCompaction;
 
   /** The parts that find the writes of other instances. */
   record Sharing(ReadGate gate, LogPoller poller) {}
@@ -147,7 +154,30 @@ final class StoreParts {
         cluster.role(
             state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
     Identity identity = role.identity();
-    sequencer = new Sequencer(log, state, failover, identity, timeout, host);
+    StoreConfig.QuotaPolicy policy = config.quotaPolicy();
+    charged = new ChargedSize(log, state, size, threads);
+    FairQuota fair =
+        policy.fair()
+            ? new FairQuota(
+                config.quota(),
+                policy.limits(),
+                index,
+                state.meta().baseline(),
+                charged::bytes,
+                host.clock())
+            : null;
+    sequencer = new Sequencer(log, state, failover, fair, identity, timeout, host);
+    quotaReport =
+        new QuotaReport(
+            config.quota(),
+            fair,
+            index,
+            fair == null ? size::bytesInUse : charged::bytes,
+            host.clock());
+    earlyCompaction =
+        fair == null
+            ? null
+            : new EarlyCompaction(fair, index, sequencer, this::pruneAndMeasure, host.clock());
     if (pruned != null) {
       sequencer.keepIn(pruned, Objects.requireNonNull(kept).keys()::keeps);
     }
@@ -168,7 +198,7 @@ final class StoreParts {
     quota =
         new Quota(
             config.quotaBytes(),
-            config.quotaPolicy() == StoreConfig.QuotaPolicy.ALARM,
+            !policy.fair(),
             size,
             state.alarms(),
             sequencer,
@@ -191,9 +221,7 @@ final class StoreParts {
     history.awaitBeforeReads(sequencer.repair()::await);
     history.markGaps(
         () -> FollowRows.gaps(state.ownership().committed().all().get(FollowRows.GAPS)));
-    resources =
-        new Resources(
-            new ResourceSizes(log, index, threads.history, threads.timer), new ResourceWrites());
+    resources = new Resources(index);
     state.publishTo(new Listener());
   }
 
@@ -211,6 +239,7 @@ final class StoreParts {
     }
     hub.start();
     resources.start(threads);
+    threads.every(QuotaReport.PERIOD, quotaReport::sample);
     threads.deadlines.add(sequencer::rejectLate);
     sequencer.watchProgress(threads);
 
@@ -229,6 +258,14 @@ final class StoreParts {
     leadership().register(host.metrics());
     register.gauge(
         "Quota of the database; -1 for none.", quota::bytes, "etcd_server_quota_backend_bytes");
+    register.counter(
+        "Writes that the fair quota policy has refused.",
+        quotaReport::refused,
+        "rowan_quota_refusals");
+    register.counter(
+        "Compactions because the store was near its quota.",
+        () -> earlyCompaction == null ? 0 : earlyCompaction.count(),
+        "rowan_quota_compactions");
     register.info(
         "etcd_server_id", "Member ID.", "server_id", Long.toHexString(role.identity().memberId()));
     register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);
@@ -291,12 +328,20 @@ final class StoreParts {
 
   private void startCompaction() {
     pruner.compacted();
+    EarlyCompaction early = earlyCompaction;
+    if (early != null) {
+      threads.repeat(
+          Duration.ZERO,
+          () -> {
+            sequencer.retryPostponed();
+            return early.step(role.leadership().leads() && owns());
+          });
+    }
     AutoCompaction.of(
             config.compaction().retention(),
             () -> state.index().view().revision(),
             host.clock()::nanoTime,
             () -> role.leadership().leads() && owns(),
-            quota::takeRejection,
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
   }
@@ -311,6 +356,13 @@ final class StoreParts {
   /** Whether this store decides its writes, as far as this instance knows. */
   boolean owns() {
     return FollowRows.owns(state.ownership().committed().ownership());
+  }
+
+  private void pruneAndMeasure(Runnable then) {
+    pruner.whenPruned(() -> {
+      charged.pruned();
+      then.run();
+    });
   }
 
   /** Prunes the rows that a hash still needed. */

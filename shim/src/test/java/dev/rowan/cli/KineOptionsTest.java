@@ -59,7 +59,8 @@ class KineOptionsTest {
             served(
                     "--endpoint=sqlite://./db/state.db --listen-client-urls=http://0.0.0.0:2379"
                         + " --listen-metrics-urls=http://0.0.0.0:8080 --log-format=console"
-                        + " --watch-progress-notify-interval=5s --max-request-bytes=3145728")
+                        + " --watch-progress-notify-interval=5s --max-request-bytes=3145728"
+                        + " --quota-policy=fair")
                 .inPlaceOf(file));
   }
 

@@ -2,7 +2,6 @@ package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
@@ -247,19 +246,13 @@ class HistoryServerTest {
     try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/pods/default/a", "12345");
+      put(channel, "/registry/pods/shop/a", "1");
       put(channel, "/registry/pods/shop/a", "12345");
+      put(channel, "/registry/health", "1");
+      put(channel, "greeting", "1");
       put(channel, "/registry/example.com/widgets/shop/a", "1");
       var history = HistoryGrpc.newBlockingStub(channel);
 
-      await()
-          .until(() ->
-              history
-                      .resources(HistoryResourcesRequest.getDefaultInstance())
-                      .getResourcesList()
-                      .stream()
-                      .mapToLong(resource -> resource.getKeys())
-                      .sum()
-                  == 3);
       var pods = history.resources(HistoryResourcesRequest.getDefaultInstance()).getResources(0);
       var parts =
           history.resources(
@@ -267,7 +260,12 @@ class HistoryServerTest {
 
       assertThat(pods.getPrefix()).isEqualTo(bytes("/registry/pods/"));
       assertThat(pods.getBytes()).isEqualTo(24 + 21 + 10);
-      assertThat(pods.getWrites()).isEqualTo(2);
+      assertThat(pods.getOldBytes()).isEqualTo(64 + 21 + 1);
+      assertThat(pods.getWrites()).isEqualTo(3);
+      assertThat(history.resources(HistoryResourcesRequest.getDefaultInstance()).getResourcesList())
+          .extracting(resource -> resource.getPrefix().toStringUtf8() + " " + resource.getKeys())
+          .containsExactly(
+              "/registry/pods/ 2", "/registry/example.com/widgets/ 1", "/registry/ 1", " 1");
       assertThat(parts.getResourcesList())
           .extracting(resource -> resource.getPrefix().toStringUtf8())
           .containsExactly("/registry/pods/default/", "/registry/pods/shop/");

@@ -356,7 +356,12 @@ final class SimulatedDatabase {
       for (LogRow row : tables.rows.values()) {
         continuity.next(row.id());
         visitor.row(
-            row.id(), row.key().toByteArray(), row.createRevision(), row.version(), row.leaseId());
+            row.id(),
+            row.key().toByteArray(),
+            row.createRevision(),
+            row.version(),
+            row.leaseId(),
+            row.value().size());
       }
       continuity.end(tables.head().revision());
       return tables.head();

@@ -163,12 +163,6 @@ final class MysqlLog extends ServerLog {
     return NO_NOTIFICATION;
   }
 
-  /** {@inheritDoc} InnoDB does so for values that don't fit into the row's page. */
-  @Override
-  public boolean readsValuesForLengths() {
-    return true;
-  }
-
   /**
    * {@inheritDoc}
    *
@@ -185,6 +179,11 @@ final class MysqlLog extends ServerLog {
   }
 
   /** The bytes in use are whole pages, by the server's statistics. */
+  @Override
+  public Sizing sizing() {
+    return Sizing.ESTIMATED;
+  }
+
   @Override
   protected LogSize size(Connection connection) throws SQLException {
     return space.size(connection);

@@ -206,6 +206,11 @@ final class PostgresLog extends ServerLog {
 
   /** The bytes in use are an estimate from a sample of the rows and the server's row counts. */
   @Override
+  public Sizing sizing() {
+    return Sizing.COMPRESSED;
+  }
+
+  @Override
   protected LogSize size(Connection connection) throws SQLException {
     return PostgresSpace.size(connection, schema);
   }

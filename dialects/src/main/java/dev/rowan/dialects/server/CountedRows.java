@@ -38,9 +38,10 @@ final class CountedRows {
       }
 
       @Override
-      public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
+      public void row(
+          long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
         rows++;
-        visitor.row(id, key, createRevision, version, leaseId);
+        visitor.row(id, key, createRevision, version, leaseId, valueBytes);
       }
     };
   }

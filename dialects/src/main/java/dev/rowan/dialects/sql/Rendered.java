@@ -12,7 +12,7 @@ public enum Rendered {
   LIVE_META,
   /** Selects the meta rows that changed after a position. */
   META_AFTER,
-  /** Selects {@link #LOAD_ROWS} rows after an id, without values. */
+  /** Selects {@link #LOAD_ROWS} rows after an id, with the lengths of their values. */
   KEYS_AFTER,
   /** Selects {@link #VALUE_ROWS} rows after an id. */
   ROWS_AFTER,

@@ -101,8 +101,7 @@ public final class StatementRenderer {
                   META.ID);
       case META_AFTER -> meta().where(META.POSITION.gt(number()));
       case KEYS_AFTER ->
-          select(LOG.ID, LOG.KEY, LOG.CREATE_REVISION, LOG.VERSION, LOG.LEASE)
-              .from(LOG)
+          rows(Queries.bytesOrZero(LOG.VALUE))
               .where(LOG.ID.gt(number()))
               .orderBy(LOG.ID)
               .limit(inline(Rendered.LOAD_ROWS));

@@ -1,6 +1,7 @@
 package dev.rowan.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Suite;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +46,36 @@ class ConsoleIT extends OpenConsole {
     browser.click("tbody .main a");
     awaitText("h1", "settings");
     awaitText("pre", "kind: ConfigMap", "colour: red");
+  }
+
+  @Test
+  void theStoreNamesTheOwnerThatFillsItAndShowsLimits() {
+    try (Server own =
+            Embedded.overSqlite(
+                "--enable-console",
+                "--quota-policy=fair",
+                "--quota-backend-bytes=4MiB",
+                "--quota-limits=/tenant/=1MiB");
+        Client client = own.client()) {
+      Shop flood = new Shop(client);
+      assertThatThrownBy(() ->
+              IntStream.range(0, 500)
+                  .forEach(i -> flood.put("/registry/events/shop/" + i, "x".repeat(20_000))))
+          .hasMessageContaining("has filled the store");
+
+      open(own, "");
+
+      awaitText(
+          "#quota",
+          "Writes to /registry/events/shop/ are refused",
+          "Grows fastest",
+          "Time left at this rate",
+          "/tenant/");
+      assertThat(
+              Scrape.of(own.port())
+                  .value("rowan_quota_refused_owners{owner=\"/registry/events/shop/\"}"))
+          .isEqualTo(1);
+    }
   }
 
   @Test

@@ -77,7 +77,6 @@ final class JooqLoadingIT {
           .compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
       client.maintenance().defragment(DefragmentRequest.getDefaultInstance());
       client.maintenance().snapshot(SnapshotRequest.getDefaultInstance()).forEachRemaining(_ -> {});
-      // The count of resources begins five seconds after the start.
       await()
           .until(() ->
               Scrape.of(port).series().entrySet().stream()

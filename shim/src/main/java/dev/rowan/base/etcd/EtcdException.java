@@ -7,10 +7,40 @@ public final class EtcdException extends StatusRuntimeException {
   private static final long serialVersionUID = 1;
 
   private final EtcdError error;
+  private final String detail;
+  private final boolean temporary;
 
   EtcdException(EtcdError error) {
-    super(error.status());
+    this(error, "", false);
+  }
+
+  private EtcdException(EtcdError error, String detail, boolean temporary) {
+    super(
+        detail.isEmpty()
+            ? error.status()
+            : error.status().withDescription(error.text() + ": " + detail));
     this.error = error;
+    this.detail = detail;
+    this.temporary = temporary;
+  }
+
+  /**
+   * The same error with an explanation after etcd's text. Clients that compare the whole text don't
+   * recognise it.
+   *
+   * @param isTemporary whether the server tries the request again before it answers with the error
+   */
+  public EtcdException with(String explanation, boolean isTemporary) {
+    return new EtcdException(error, explanation, isTemporary);
+  }
+
+  /** Empty if the text is etcd's. */
+  public String detail() {
+    return detail;
+  }
+
+  public boolean isTemporary() {
+    return temporary;
   }
 
   public EtcdError error() {

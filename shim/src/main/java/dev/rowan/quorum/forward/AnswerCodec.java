@@ -57,7 +57,10 @@ final class AnswerCodec {
   static Answer encode(Object outcome) {
     Answer.Builder to = Answer.newBuilder();
     switch (outcome) {
-      case EtcdException rejection -> to.setRefusal(rejection.error().name());
+      case EtcdException rejection ->
+          to.setRefusal(rejection.error().name())
+              .setDetail(rejection.detail())
+              .setTemporary(rejection.isTemporary());
       case MessageLite response -> to.setResponse(response.toByteString());
       case AuthCommand.LoggedIn loggedIn -> to.setLoggedIn(encode(loggedIn));
       case Boolean done -> to.setDone(done);
@@ -100,7 +103,10 @@ final class AnswerCodec {
     return switch (from.getOutcomeCase()) {
       case RESPONSE -> parser(command).parseFrom(from.getResponse().concat(ownHeader));
       case LOGGED_IN -> decode(from.getLoggedIn(), identity);
-      case REFUSAL -> rejection(from.getRefusal());
+      case REFUSAL ->
+          from.getDetail().isEmpty()
+              ? rejection(from.getRefusal())
+              : rejection(from.getRefusal()).with(from.getDetail(), from.getTemporary());
       case DONE -> from.getDone();
       case OUTCOME_NOT_SET -> throw new InvalidProtocolBufferException("an answer without outcome");
     };

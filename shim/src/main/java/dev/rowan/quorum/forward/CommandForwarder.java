@@ -69,7 +69,7 @@ final class CommandForwarder implements Forwarding {
     this.identity = identity;
     this.carrier = carrier;
     this.requestTimeoutNanos = requestTimeout.toNanos();
-    commands = new ForwardedCommands(memberId);
+    commands = new ForwardedCommands(memberId, sequencer.isFair());
   }
 
   /** Sets the leader; 0 while none is known. */
@@ -89,14 +89,12 @@ final class CommandForwarder implements Forwarding {
       return false;
     }
     queued.trace().enter(CallTrace.Stage.ASK_LEADER);
-    return switch (commands.add(queued)) {
+    List<QueuedCommand<?>> rejected = new ArrayList<>();
+    return switch (commands.add(queued, rejected)) {
       case LEADING -> false;
       case WAITING -> {
+        QueuedCommand.failAll(rejected, EtcdError.TOO_MANY_REQUESTS);
         send();
-        yield true;
-      }
-      case FULL -> {
-        queued.fail(EtcdError.TOO_MANY_REQUESTS.exception());
         yield true;
       }
       case CLOSED -> {
@@ -239,7 +237,7 @@ final class CommandForwarder implements Forwarding {
     try {
       Object outcome = AnswerCodec.decode(answer, queued.command(), identity, ownHeader);
       if (outcome instanceof EtcdException rejection) {
-        queued.fail(rejection);
+        queued.reject(rejection);
       } else {
         queued.respond((R) outcome);
       }

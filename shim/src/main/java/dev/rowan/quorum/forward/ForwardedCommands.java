@@ -42,7 +42,7 @@ final class ForwardedCommands {
   static final int CALLS_MAX = 4;
 
   private final long memberId;
-  private final WaitingCommands waiting = new WaitingCommands();
+  private final WaitingCommands waiting;
   private final Set<SentCall> sent = new HashSet<>();
   private final Queue<ArrivedCall> arrived =
       new PriorityQueue<>(Comparator.comparingLong(call -> call.reply.getPosition()));
@@ -56,7 +56,6 @@ final class ForwardedCommands {
     WAITING,
     /** This member leads: its own sequencer executes the command. */
     LEADING,
-    FULL,
     CLOSED
   }
 
@@ -109,8 +108,9 @@ final class ForwardedCommands {
       List<QueuedCommand<?>> waiting,
       List<QueuedCommand<?>> sent) {}
 
-  ForwardedCommands(long memberId) {
+  ForwardedCommands(long memberId, boolean fair) {
     this.memberId = memberId;
+    waiting = new WaitingCommands(fair);
   }
 
   /** Sets the leader; 0 while none is known. */
@@ -123,14 +123,18 @@ final class ForwardedCommands {
     return leader.id == memberId;
   }
 
-  synchronized Added add(QueuedCommand<?> queued) {
+  /**
+   * @param rejected receives the commands for which there is no room
+   */
+  synchronized Added add(QueuedCommand<?> queued, List<QueuedCommand<?>> rejected) {
     if (leads()) {
       return Added.LEADING;
     }
     if (closed) {
       return Added.CLOSED;
     }
-    return waiting.add(queued) ? Added.WAITING : Added.FULL;
+    rejected.addAll(waiting.add(queued));
+    return Added.WAITING;
   }
 
   /**

@@ -1,14 +1,11 @@
 package dev.rowan.quorum.forward;
 
+import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.QueuedCommand;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 
-/**
- * The commands that wait to be sent, in order. Guarded by the lock of {@link ForwardedCommands}.
- */
+/** The commands that wait to be sent. Guarded by the lock of {@link ForwardedCommands}. */
 final class WaitingCommands {
   /** Most commands: as many as may wait for a sequencer (C-10). */
   static final int COMMANDS_MAX = 10_000;
@@ -22,18 +19,18 @@ final class WaitingCommands {
   /** Most bytes in a call, so that no call delays the others. A larger command goes alone. */
   static final long CALL_BYTES_MAX = 1L << 20;
 
-  private final Deque<QueuedCommand<?>> waiting = new ArrayDeque<>();
-  private long bytes;
+  /** The same while several owners write: a call is answered when its last command is. */
+  private static final long CONTENDED_CALL_BYTES_MAX = 128 << 10;
 
-  /** Adds a command. Returns false if too many wait. */
-  boolean add(QueuedCommand<?> queued) {
-    boolean fits =
-        waiting.size() < COMMANDS_MAX && bytes + queued.command().sizeBytes() <= BYTES_MAX;
-    if (fits) {
-      waiting.addLast(queued);
-      bytes += queued.command().sizeBytes();
-    }
-    return fits;
+  private final FairQueue<QueuedCommand<?>> waiting;
+
+  WaitingCommands(boolean fair) {
+    waiting = new FairQueue<>(COMMANDS_MAX, BYTES_MAX, fair);
+  }
+
+  /** Adds a command. Returns the commands for which there is no room, which may be others. */
+  List<QueuedCommand<?>> add(QueuedCommand<?> queued) {
+    return waiting.offer(queued);
   }
 
   int size() {
@@ -44,8 +41,7 @@ final class WaitingCommands {
   void putBack(List<QueuedCommand<?>> commands) {
     for (QueuedCommand<?> queued : commands.reversed()) {
       if (!queued.closed()) {
-        waiting.addFirst(queued);
-        bytes += queued.command().sizeBytes();
+        waiting.putBack(queued);
       }
     }
   }
@@ -54,16 +50,15 @@ final class WaitingCommands {
   List<QueuedCommand<?>> takeForCall() {
     List<QueuedCommand<?>> taken = new ArrayList<>();
     long takenBytes = 0;
-    for (QueuedCommand<?> next = waiting.peekFirst(); next != null; next = waiting.peekFirst()) {
+    long bytesMax = waiting.isContended() ? CONTENDED_CALL_BYTES_MAX : CALL_BYTES_MAX;
+    for (QueuedCommand<?> next = waiting.peek(); next != null; next = waiting.peek()) {
       int size = next.command().sizeBytes();
       boolean full =
-          taken.size() == CALL_COMMANDS_MAX
-              || (!taken.isEmpty() && takenBytes + size > CALL_BYTES_MAX);
+          taken.size() == CALL_COMMANDS_MAX || (!taken.isEmpty() && takenBytes + size > bytesMax);
       if (full) {
         break;
       }
-      waiting.removeFirst();
-      bytes -= size;
+      var _ = waiting.poll();
       if (!next.closed()) {
         taken.add(next);
         takenBytes += size;
@@ -73,16 +68,12 @@ final class WaitingCommands {
   }
 
   List<QueuedCommand<?>> takeAll() {
-    List<QueuedCommand<?>> all = new ArrayList<>(waiting);
-    waiting.clear();
-    bytes = 0;
-    return all;
+    return waiting.drain();
   }
 
   /** All waiting commands. Drops those that are answered already. */
   List<QueuedCommand<?>> open() {
-    List<QueuedCommand<?>> all = takeAll();
-    putBack(all);
-    return List.copyOf(waiting);
+    waiting.removeIf(QueuedCommand::closed);
+    return waiting.toList();
   }
 }

@@ -186,6 +186,17 @@ public enum Flag {
       QUOTA,
       "0",
       "Store size above which puts are refused; 0 means 2 GiB, a negative number no limit."),
+  QUOTA_POLICY(
+      LIMITS,
+      FlagType.QUOTA_POLICY,
+      "alarm",
+      "What happens near the quota: alarm refuses all puts until an operator acts, as etcd does;"
+          + " fair refuses only the keys that fill the store, and compacts early."),
+  QUOTA_LIMITS(
+      LIMITS,
+      PREFIX_SIZES,
+      "",
+      "Most bytes below some key prefixes, including old revisions. Needs --quota-policy fair."),
 
   HEARTBEAT_INTERVAL(
       LEASES_AND_WATCHES,

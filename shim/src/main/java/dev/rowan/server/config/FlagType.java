@@ -41,6 +41,8 @@ public enum FlagType {
       "a number of bytes, 0 for 2 GiB, a negative number for no limit, or a size like 8GiB",
       Long.MIN_VALUE,
       Long.MAX_VALUE),
+  QUOTA_POLICY("alarm|fair", "alarm or fair"),
+  PREFIX_SIZES("prefix=bytes,...", "a list like /registry/events/=512MiB,/tenant-a/=1GiB"),
   BOOL("", "true or false"),
   COMPACTION_MODE("periodic|revision", "periodic or revision"),
   RETENTION(

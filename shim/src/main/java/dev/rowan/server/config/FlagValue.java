@@ -4,8 +4,10 @@ import java.math.BigDecimal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -109,6 +111,27 @@ public record FlagValue(FlagType type, String text, String label) {
     } catch (InvalidPathException e) {
       throw new UsageException(label + ": \"" + text + "\" is not a path");
     }
+  }
+
+  /** A list of names, each with a size above 0. A name may contain "=", and occurs once. */
+  Map<String, Long> sizes() throws UsageException {
+    Map<String, Long> sizes = new LinkedHashMap<>();
+    for (String part : names()) {
+      int sign = part.lastIndexOf('=');
+      String name = part.substring(0, Math.max(0, sign)).strip();
+      try {
+        long bytes = size(part.substring(sign + 1).strip());
+        if (name.isEmpty() || bytes <= 0) {
+          throw malformed();
+        }
+        if (sizes.put(name, bytes) != null) {
+          throw error(" names " + name + " twice");
+        }
+      } catch (NumberFormatException | ArithmeticException e) {
+        throw malformed();
+      }
+    }
+    return sizes;
   }
 
   /** The parts between commas. An empty value has none. */

@@ -30,6 +30,8 @@ public final class Flags {
           Flag.BEGIN_EMPTY,
           Flag.IGNORE_NEWER_SOURCE,
           Flag.ENABLE_CONSOLE,
+          Flag.QUOTA_POLICY,
+          Flag.QUOTA_LIMITS,
           Flag.HISTORY_RETENTION,
           Flag.HISTORY_QUOTA_BYTES,
           Flag.HISTORY_EXCLUDE,
@@ -225,6 +227,11 @@ public final class Flags {
 
   public @Nullable FlagValue given(Flag flag) {
     return given.get(flag.key());
+  }
+
+  /** Replaces the default of a flag. */
+  public void defaultTo(Flag flag, String text) {
+    given.putIfAbsent(flag.key(), new FlagValue(flag.type, text, flag.dashed()));
   }
 
   /** The value that the user set, or the default. */

@@ -22,6 +22,7 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -146,7 +147,7 @@ public final class Options {
         new RequestChecks(
             limits.txnOpsMax(), limits.requestBytesMax(), timing.leaseTtlMin().toSeconds()),
         flags.get(Flag.QUOTA_BACKEND_BYTES).number(),
-        StoreConfig.QuotaPolicy.ALARM,
+        quotaPolicy(),
         new StoreConfig.Compaction(
             retention(),
             flags.get(Flag.COMPACTION_BATCH_LIMIT).count(),
@@ -364,6 +365,17 @@ public final class Options {
       throw progressFlag.error(" must be at least 100ms");
     }
     return new Timing(heartbeat, election);
+  }
+
+  private StoreConfig.QuotaPolicy quotaPolicy() throws UsageException {
+    boolean fair = flags.get(Flag.QUOTA_POLICY).word().equals("fair");
+    FlagValue given = flags.get(Flag.QUOTA_LIMITS);
+    Map<ByteString, Long> limits = new LinkedHashMap<>();
+    given.sizes().forEach((prefix, bytes) -> limits.put(ByteString.copyFromUtf8(prefix), bytes));
+    if (!fair && !limits.isEmpty()) {
+      throw given.error(" needs --quota-policy fair");
+    }
+    return new StoreConfig.QuotaPolicy(fair, limits);
   }
 
   private @Nullable HistoryConfig history() throws UsageException {

@@ -67,14 +67,14 @@ public record ServerConfig(
     switches = Set.copyOf(switches);
   }
 
-  /** The same for {@code rowan kine}. kine has no alarm that its users would know to disarm. */
+  /** The same for {@code rowan kine}. */
   public ServerConfig inPlaceOf(Endpoint kine) {
     return new ServerConfig(
         switches,
         name,
         endpoint,
         stateDir,
-        store.with(StoreConfig.QuotaPolicy.REJECT),
+        store,
         addresses,
         tls,
         limits,

@@ -39,6 +39,7 @@ import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.Expiries;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -66,6 +67,7 @@ public final class Applier {
   private final AuthAdmin auth;
   private final Identity identity;
   private final Renewals renewals;
+  private final @Nullable FairQuota quota;
   private final List<Consumer<Metrics>> counts = new ArrayList<>();
   private Expiries expiries = Expiries.NONE;
 
@@ -79,11 +81,17 @@ public final class Applier {
     NOTICE
   }
 
-  /** Makes an applier for one batch. */
-  public Applier(PendingBatch pending, Identity identity, Renewals renewals) {
+  /**
+   * Makes an applier for one batch.
+   *
+   * @param quota null unless the quota policy is fair
+   */
+  public Applier(
+      PendingBatch pending, Identity identity, Renewals renewals, @Nullable FairQuota quota) {
+    this.quota = quota;
     this.pending = pending;
     this.leases = pending.leases();
-    this.txns = new TxnApplier(pending, identity);
+    this.txns = new TxnApplier(pending, identity, quota);
     this.follower = new FollowApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
@@ -164,6 +172,9 @@ public final class Applier {
     }
     if (leases.find(request.getID()) != null) {
       throw EtcdError.LEASE_EXISTS.exception();
+    }
+    if (quota != null) {
+      quota.admitLease(pending);
     }
     leases.grant(request.getID(), request.getTTL(), 0);
     store(request.getID(), request.getTTL());

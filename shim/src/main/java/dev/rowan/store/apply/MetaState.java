@@ -10,12 +10,14 @@ import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.quota.Baseline;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * The store's state other than its keys: leases, users and roles, alarms, the downgrade and the
- * ownership. Each part has meta rows in buckets of its own. Runs on the sequencer's thread.
+ * The store's state other than its keys: leases, users and roles, alarms, the downgrade, the
+ * ownership and the quota's baseline. Each part has meta rows in buckets of its own. Runs on the
+ * sequencer's thread.
  *
  * <p>{@link #rollback} takes back the changes since the last {@link #commit}.
  */
@@ -24,7 +26,8 @@ public record MetaState(
     AuthStore auth,
     AlarmStore alarms,
     DowngradeJob downgrade,
-    OwnershipStore ownership) {
+    OwnershipStore ownership,
+    Baseline baseline) {
 
   /**
    * Loads a row at the start.
@@ -48,6 +51,7 @@ public record MetaState(
     alarms.clear();
     downgrade.set(null);
     ownership.clear();
+    baseline.set(null);
     auth.reset(rows);
     rows.forEach(row -> load(row, Duration.ZERO));
   }
@@ -63,6 +67,7 @@ public record MetaState(
         downgrade.set(blob == null ? null : blob.toStringUtf8());
       }
       case FollowRows.BUCKET -> applyFollow(row);
+      case Baseline.BUCKET -> baseline.set(row.blob());
       default -> auth.apply(row);
     }
   }
@@ -116,6 +121,7 @@ public record MetaState(
     alarms.commit();
     downgrade.commit();
     ownership.commit();
+    baseline.commit();
     auth.commit();
   }
 
@@ -124,6 +130,7 @@ public record MetaState(
     alarms.rollback();
     downgrade.rollback();
     ownership.rollback();
+    baseline.rollback();
     auth.rollback();
   }
 }

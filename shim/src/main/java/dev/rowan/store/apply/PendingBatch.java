@@ -14,11 +14,13 @@ import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.quota.FairQuota;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each command that changes keys runs between {@link #begin} and {@link #end}. All its changes
  * share one revision and are numbered by their subs. Runs on the sequencer's thread.
  */
-public final class PendingBatch implements ReadView, AutoCloseable {
-  private static final int DELETED_KEY_BYTES = 64;
-
+public final class PendingBatch implements ReadView, FairQuota.Batch, AutoCloseable {
   private final KeyIndex index;
   private final MetaState metaState;
   private final Lessor leases;
@@ -150,7 +150,7 @@ public final class PendingBatch implements ReadView, AutoCloseable {
       leases.detach(before.leaseId(), keyBytes);
     }
     long id = nextId();
-    KeyEntry entry = index.put(key, id, leaseId);
+    KeyEntry entry = index.put(key, id, leaseId, value.size());
     leases.attach(leaseId, keyBytes);
     KeyValue kv =
         KeyValue.newBuilder()
@@ -184,7 +184,7 @@ public final class PendingBatch implements ReadView, AutoCloseable {
 
   private void add(Change change) {
     changes.add(change);
-    bytes += DELETED_KEY_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+    bytes += KeyEntry.ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
   }
 
   void compact(long to) {
@@ -201,7 +201,8 @@ public final class PendingBatch implements ReadView, AutoCloseable {
   }
 
   /** Sets or, with null, removes a piece of meta state. */
-  void setMeta(String bucket, ByteString id, @Nullable ByteString blob) {
+  @Override
+  public void setMeta(String bucket, ByteString id, @Nullable ByteString blob) {
     meta.put(new MetaKey(bucket, id), new MetaRow(bucket, id, blob));
   }
 
@@ -227,6 +228,11 @@ public final class PendingBatch implements ReadView, AutoCloseable {
       }
     }
     return found;
+  }
+
+  @Override
+  public ByteString value(KeyEntry entry) throws LogException {
+    return Objects.requireNonNull(values(new long[] {entry.id()})[0]).getValue();
   }
 
   /** The pending row with this id. Ids ascend. */

@@ -13,6 +13,7 @@ import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.Origin;
+import dev.rowan.store.quota.Baseline;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,7 +70,12 @@ public final class StoreState {
     KeyIndex index = new KeyIndex();
     MetaState meta =
         new MetaState(
-            new Lessor(nanoTime), auth, new AlarmStore(), new DowngradeJob(), new OwnershipStore());
+            new Lessor(nanoTime),
+            auth,
+            new AlarmStore(),
+            new DowngradeJob(),
+            new OwnershipStore(),
+            new Baseline());
     Loader loader = new Loader(index, meta, leaseGrace);
     Head head = log.load(loader);
     index.publish(head.revision(), head.compactRevision(), head.position());
@@ -252,8 +258,9 @@ public final class StoreState {
     }
 
     @Override
-    public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
-      index.load(key, id, createRevision, version, leaseId);
+    public void row(
+        long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
+      index.load(key, id, createRevision, version, leaseId, valueBytes);
     }
   }
 }

@@ -20,6 +20,8 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.quota.FairQuota;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +33,10 @@ import org.jspecify.annotations.Nullable;
 public final class TxnApplier {
   private final PendingBatch pending;
   private final Identity identity;
+  private final @Nullable FairQuota quota;
 
-  TxnApplier(PendingBatch pending, Identity identity) {
+  TxnApplier(PendingBatch pending, Identity identity, @Nullable FairQuota quota) {
+    this.quota = quota;
     this.pending = pending;
     this.identity = identity;
   }
@@ -77,6 +81,7 @@ public final class TxnApplier {
     pending.begin();
     checkLease(request);
     checkKept(request);
+    admit(List.of(request));
     PutResponse.Builder response = apply(request);
     return response.setHeader(identity.header(pending.end())).build();
   }
@@ -93,8 +98,15 @@ public final class TxnApplier {
     BitSet branches = Compares.decide(request, pending);
     Path path = new Path(branches);
     checkSubs(path.check(request));
+    admit(path.puts);
     TxnResponse.Builder response = new Path(branches).apply(request);
     return response.setHeader(identity.header(pending.end())).build();
+  }
+
+  private void admit(List<PutRequest> puts) throws LogException {
+    if (quota != null) {
+      quota.admit(puts, pending);
+    }
   }
 
   private void checkSubs(long changes) {
@@ -106,6 +118,10 @@ public final class TxnApplier {
   /** Walks the chosen branches of a transaction and of those nested in it. */
   private final class Path {
     private final BitSet branches;
+
+    /** The puts that {@link #check} has passed. */
+    private final List<PutRequest> puts = new ArrayList<>();
+
     private int met;
 
     Path(BitSet branches) {
@@ -125,6 +141,7 @@ public final class TxnApplier {
           case REQUEST_PUT -> {
             checkLease(op.getRequestPut());
             checkKept(op.getRequestPut());
+            puts.add(op.getRequestPut());
             changes++;
           }
           case REQUEST_DELETE_RANGE -> changes += subsOf(op.getRequestDeleteRange());

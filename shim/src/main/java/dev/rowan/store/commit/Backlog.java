@@ -1,18 +1,19 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.Queued;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Objects;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that waits for the {@link Sequencer}, in order. Any thread adds, and the sequencer
- * takes.
+ * The work that waits for the {@link Sequencer}. Any thread adds, and the sequencer takes.
  *
  * <p>A batch may wait until the clients that were just answered have sent their next requests.
  * PostgreSQL has commit_delay for this; here the delay follows from measurement.
@@ -33,6 +34,9 @@ final class Backlog {
   /** Commands in a batch at most: keeps a commit, and so everybody's wait, to some milliseconds. */
   private static final int BATCH_COMMANDS_MAX = 1_000;
 
+  /** Bytes in a batch at most while several owners write. Their commit takes a few milliseconds. */
+  private static final long CONTENDED_BATCH_BYTES_MAX = 512 << 10;
+
   private static final Duration DELAY_MAX = Duration.ofMillis(4);
   private static final long DELAY_STEP_NANOS = 100_000;
 
@@ -42,43 +46,60 @@ final class Backlog {
   /** Batches that are appended without a delay after a delay brought nothing. */
   private static final int UNDELAYED_BATCHES = 32;
 
-  private final ArrayBlockingQueue<Queued> queue = new ArrayBlockingQueue<>(COMMANDS_MAX);
-  private final AtomicLong bytes = new AtomicLong();
-  private final long bytesMax;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition added = lock.newCondition();
+
+  /** Guarded by the lock. */
+  private final FairQueue<Queued> queue;
 
   // Used by the sequencer's thread.
   private int wanted;
   private long delayNanos;
   private int undelayed;
 
-  Backlog(long bytesMax) {
-    this.bytesMax = bytesMax;
+  Backlog(long bytesMax, boolean fair) {
+    queue = new FairQueue<>(COMMANDS_MAX, bytesMax, fair);
   }
 
-  /** Adds work. Returns false if there is no room. */
-  boolean offer(Queued queued) {
-    long size = queued.sizeBytes();
-    long waiting = bytes.get();
-    if ((waiting > 0 && waiting + size > bytesMax) || !queue.offer(queued)) {
-      return false;
+  private <R> R locked(Supplier<R> action) {
+    lock.lock();
+    try {
+      return action.get();
+    } finally {
+      lock.unlock();
     }
-    bytes.addAndGet(size);
-    return true;
+  }
+
+  /** Adds work. Returns the work for which there is no room, which may be other work. */
+  List<Queued> offer(Queued queued) {
+    return locked(() -> {
+      added.signal();
+      return queue.offer(queued);
+    });
   }
 
   /** Removes work. Returns false if it was taken already. */
   boolean remove(Queued queued) {
-    return queue.remove(queued);
+    return locked(() -> queue.removeIf(queued::equals));
   }
 
-  /** Waits for work; null if none comes in time. It counts as waiting until it is gathered. */
+  /** Waits for work; null if none comes in time. */
   @Nullable Queued poll(Duration atMost) throws InterruptedException {
-    return queue.poll(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    lock.lockInterruptibly();
+    try {
+      long leftNanos = atMost.toNanos();
+      while (queue.size() == 0 && leftNanos > 0) {
+        leftNanos = added.awaitNanos(leftNanos);
+      }
+      return queue.poll();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** As {@link #poll}, without a time limit. */
   Queued take() throws InterruptedException {
-    return queue.take();
+    return Objects.requireNonNull(poll(Duration.ofNanos(Long.MAX_VALUE)));
   }
 
   /** Waits for more commands after the first, at most half as long as the last batch took. */
@@ -101,22 +122,20 @@ final class Backlog {
    * @param first the work that {@link #poll} returned; null for none
    */
   List<Queued> gather(@Nullable Queued first) {
-    List<Queued> batch = new ArrayList<>();
-    long gathered = 0;
-    Queued next = first == null ? queue.poll() : first;
-    while (next != null) {
-      int size = next.sizeBytes();
-      bytes.addAndGet(-size);
-      gathered += size;
-      if (!next.closed()) {
-        batch.add(next);
+    return locked(() -> {
+      long bytesMax = queue.isContended() ? CONTENDED_BATCH_BYTES_MAX : BatchCommit.BATCH_BYTES_MAX;
+      List<Queued> batch = new ArrayList<>();
+      long gathered = 0;
+      Queued next = first == null ? queue.poll() : first;
+      while (next != null) {
+        gathered += next.sizeBytes();
+        if (!next.closed()) {
+          batch.add(next);
+        }
+        next = batch.size() < BATCH_COMMANDS_MAX && gathered < bytesMax ? queue.poll() : null;
       }
-      next =
-          batch.size() < BATCH_COMMANDS_MAX && gathered < BatchCommit.BATCH_BYTES_MAX
-              ? queue.poll()
-              : null;
-    }
-    return batch;
+      return batch;
+    });
   }
 
   /**
@@ -138,20 +157,18 @@ final class Backlog {
 
   /** Takes all work. */
   List<Queued> drain() {
-    List<Queued> left = new ArrayList<>();
-    queue.drainTo(left);
-    return left;
+    return locked(queue::drain);
   }
 
   List<Queued> waiting() {
-    return List.copyOf(queue);
+    return locked(queue::toList);
   }
 
   int size() {
-    return queue.size();
+    return locked(queue::size);
   }
 
   long bytes() {
-    return bytes.get();
+    return locked(queue::bytes);
   }
 }

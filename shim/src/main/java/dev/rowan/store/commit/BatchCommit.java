@@ -17,6 +17,7 @@ import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.Expiries;
+import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Forwarding;
 import dev.rowan.store.request.QueuedCommand;
@@ -51,6 +52,7 @@ final class BatchCommit {
   private final StoreState state;
   private final LogReader reader;
   private final @Nullable Failover failover;
+  private final @Nullable FairQuota quota;
   private final LeaseGrace grace;
   private final Identity identity;
   private final Metrics metrics;
@@ -70,6 +72,7 @@ final class BatchCommit {
       StoreState state,
       LogReader reader,
       @Nullable Failover failover,
+      @Nullable FairQuota quota,
       LeaseGrace grace,
       Identity identity,
       Host host) {
@@ -77,6 +80,7 @@ final class BatchCommit {
     this.state = state;
     this.reader = reader;
     this.failover = failover;
+    this.quota = quota;
     this.grace = grace;
     this.identity = identity;
     this.metrics = host.metrics();
@@ -218,7 +222,7 @@ final class BatchCommit {
       throws LogException, InterruptedException {
     grace.extendLeases();
     try (PendingBatch pending = state.newBatch()) {
-      Applier applier = new Applier(pending, identity, renewals());
+      Applier applier = new Applier(pending, identity, renewals(), quota);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
         return;
@@ -294,7 +298,7 @@ final class BatchCommit {
       R response = applier.apply(queued.command(), queued.caller());
       return () -> queued.respond(response);
     } catch (EtcdException rejection) {
-      return () -> queued.fail(rejection);
+      return () -> queued.reject(rejection);
     }
   }
 

@@ -38,7 +38,8 @@ final class ForgottenRows implements CommitLog.LoadVisitor {
   public void meta(MetaRow row) {}
 
   @Override
-  public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
+  public void row(
+      long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
     Integer before = open.isEmpty() ? null : open.remove(ByteString.copyFrom(key));
     if (before != null) {
       ends[before] = RowId.revision(id);

@@ -240,7 +240,10 @@ final class LogReader {
     if (before != null) {
       state.meta().leases().detach(before.leaseId(), row.key());
     }
-    state.index().load(key, row.id(), row.createRevision(), row.version(), row.leaseId());
+    state
+        .index()
+        .load(
+            key, row.id(), row.createRevision(), row.version(), row.leaseId(), row.value().size());
     state.meta().leases().attach(row.leaseId(), row.key());
     boolean created = row.createRevision() == row.revision();
     return new Change(row.id(), Change.keyValue(row), created ? 0 : previousId);
@@ -261,8 +264,9 @@ final class LogReader {
     }
 
     @Override
-    public void row(long id, byte[] key, long createRevision, long version, long leaseId) {
-      index.load(key, id, createRevision, version, leaseId);
+    public void row(
+        long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
+      index.load(key, id, createRevision, version, leaseId, valueBytes);
     }
 
     /** Replaces what is served by what was read, up to a head. */

@@ -17,10 +17,12 @@ import dev.rowan.store.host.Threads;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.model.Expiries;
+import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.store.request.Forwarding;
+import dev.rowan.store.request.Postponed;
 import dev.rowan.store.request.Queued;
 import dev.rowan.store.request.QueuedCommand;
 import dev.rowan.telemetry.logging.OutageLog;
@@ -77,7 +79,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final Host host;
   private final long requestTimeoutNanos;
 
+  private final boolean fair;
   private final Backlog backlog;
+  private final QueuedCommand.Sender.Local local;
   private final Thread thread;
   private final AtomicLong rounds = new AtomicLong();
   private final ProgressWatch progress;
@@ -104,11 +108,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * Makes a sequencer that is not started yet.
    *
    * @param failover null if the log cannot lose writes
+   * @param quota null unless the quota policy is fair
    */
   public Sequencer(
       RevisionLog revisionLog,
       StoreState state,
       @Nullable Failover failover,
+      @Nullable FairQuota quota,
       Identity identity,
       Duration requestTimeout,
       Host host) {
@@ -117,14 +123,19 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.grace = new LeaseGrace(state.meta().leases(), host.clock()::nanoTime);
     this.failover = failover;
     this.reader = new LogReader(revisionLog, state, failover);
-    this.commits = new BatchCommit(revisionLog, state, reader, failover, grace, identity, host);
+    this.commits =
+        new BatchCommit(revisionLog, state, reader, failover, quota, grace, identity, host);
     this.removal = new RowRemoval(revisionLog, state, host.metrics());
     this.serverChanges = failover == null ? () -> 0 : failover::serverChanges;
     this.repair =
         new PruningRepair(revisionLog, state, removal, serverChanges, this::repairStep, host);
     this.host = host;
     this.requestTimeoutNanos = requestTimeout.toNanos();
-    this.backlog = new Backlog(host.memory().queueBytes());
+    this.fair = quota != null;
+    this.backlog = new Backlog(host.memory().queueBytes(), fair);
+    this.local =
+        new QueuedCommand.Sender.Local(
+            new Postponed(host.memory().queueBytes(), requestTimeout, host.clock()));
     this.thread = host.named("rowan-sequencer", this::run);
     this.progress =
         new ProgressWatch(
@@ -158,6 +169,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     // The instances of a database have heartbeats for this, and a member exits if its file fails.
     Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
     return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
+  }
+
+  @Override
+  public boolean isFair() {
+    return fair;
   }
 
   @Override
@@ -221,9 +237,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   private <R> void submit(
       Command<R> command, Caller caller, StreamObserver<R> reply, CallTrace trace) {
-    QueuedCommand<R> queued =
-        new QueuedCommand<>(
-            command, caller, reply, host.clock().nanoTime() + requestTimeoutNanos, trace);
+    long deadlineNanos = host.clock().nanoTime() + requestTimeoutNanos;
+    route(new QueuedCommand<>(command, caller, reply, deadlineNanos, trace, local));
+  }
+
+  private void route(QueuedCommand<?> queued) {
     if (stopping || !forwarding.take(queued)) {
       queue(queued);
     }
@@ -233,7 +251,14 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   public <R> void submitHere(
       Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost) {
     long deadlineNanos = host.clock().nanoTime() + atMost.toNanos();
-    queue(new QueuedCommand<>(command, caller, reply, deadlineNanos, CallTrace.current()));
+    queue(
+        new QueuedCommand<>(
+            command,
+            caller,
+            reply,
+            deadlineNanos,
+            CallTrace.current(),
+            new QueuedCommand.Sender.Follower()));
   }
 
   @Override
@@ -247,9 +272,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       return;
     }
     queued.trace().enter(CallTrace.Stage.WAIT_FOR_BATCH);
-    if (!backlog.offer(queued)) {
-      queued.fail(EtcdError.TOO_MANY_REQUESTS.exception());
-    } else if (stopping && backlog.remove(queued)) {
+    for (Queued rejected : backlog.offer(queued)) {
+      rejected.fail(EtcdError.TOO_MANY_REQUESTS.exception());
+    }
+    if (stopping && backlog.remove(queued)) {
       queued.fail(EtcdError.STOPPED.exception());
     }
   }
@@ -457,6 +483,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return backlog.size();
   }
 
+  /** Submits the commands again that wait for room. */
+  public void retryPostponed() {
+    local.postponed().take().forEach(this::route);
+  }
+
   /** Rejects expired commands, which may still be committed. See {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     long forwarded = forwarding.rejectLate(nowNanos);
@@ -491,6 +522,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       for (List<Queued> left : List.of(inFlight, backlog.drain())) {
         left.forEach(queued -> queued.fail(EtcdError.STOPPED.exception()));
       }
+      QueuedCommand.failAll(local.postponed().take(), EtcdError.STOPPED);
     }
   }
 

@@ -56,7 +56,6 @@ public final class AutoCompaction {
    * @param revision supplies the store's newest
    * @param nanoTime a clock that never goes back
    * @param leads whether this instance compacts
-   * @param full whether the store must make room by itself; asked once a step
    * @return empty if all revisions are kept
    */
   public static Optional<AutoCompaction> of(
@@ -64,7 +63,6 @@ public final class AutoCompaction {
       LongSupplier revision,
       LongSupplier nanoTime,
       BooleanSupplier leads,
-      BooleanSupplier full,
       Compactor compactor) {
     return switch (retention) {
       case Retention.Everything() -> Optional.empty();
@@ -74,8 +72,7 @@ public final class AutoCompaction {
       }
       case Retention.Revisions(long kept) ->
           Optional.of(
-              new AutoCompaction(
-                  new RevisionSchedule(kept, full), revision, nanoTime, leads, compactor));
+              new AutoCompaction(new RevisionSchedule(kept), revision, nanoTime, leads, compactor));
     };
   }
 

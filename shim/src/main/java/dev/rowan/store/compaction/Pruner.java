@@ -379,7 +379,8 @@ public final class Pruner {
         });
   }
 
-  private void whenPruned(Runnable done) {
+  /** Prunes all compacted rows as soon as possible, and then runs an action that must not block. */
+  public void whenPruned(Runnable done) {
     long compactRevision = index.view().compactRevision();
     synchronized (this) {
       if (prunedTo < compactRevision) {

@@ -63,7 +63,8 @@ final class Recovery {
         public void meta(MetaRow row) {}
 
         @Override
-        public void row(long id, byte[] key, long createRevision, long version, long leaseId) {}
+        public void row(
+            long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {}
       };
 
   private final RewindableLog log;

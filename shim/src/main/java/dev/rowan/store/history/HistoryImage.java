@@ -72,7 +72,12 @@ public final class HistoryImage {
     BareRow row = found.content();
     if (row != null && index.get(row.key().toByteArray()) == null) {
       index.load(
-          row.key().toByteArray(), row.id(), row.createRevision(), row.version(), row.leaseId());
+          row.key().toByteArray(),
+          row.id(),
+          row.createRevision(),
+          row.version(),
+          row.leaseId(),
+          row.valueBytes());
     }
   }
 

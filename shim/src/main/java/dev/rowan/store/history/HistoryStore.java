@@ -156,8 +156,13 @@ public final class HistoryStore {
 
               @Override
               public void row(
-                  long id, byte[] key, long createRevision, long version, long leaseId) {
-                index.load(key, id, createRevision, version, leaseId);
+                  long id,
+                  byte[] key,
+                  long createRevision,
+                  long version,
+                  long leaseId,
+                  int valueBytes) {
+                index.load(key, id, createRevision, version, leaseId, valueBytes);
               }
             });
     index.publish(head.revision(), head.compactRevision(), head.position());

@@ -182,6 +182,7 @@ final class Inner extends Node {
     separators[size - 1] = inner.firstKey();
     copyFrom(inner, 0);
     live += inner.live;
+    addBytes(inner.liveBytes, inner.keptBytes);
     widen(inner.newestRevision, inner.garbageFrom);
   }
 
@@ -194,6 +195,15 @@ final class Inner extends Node {
       newestRevision = Math.max(newestRevision, children[i].newestRevision);
     }
     boundGarbage();
+  }
+
+  @Override
+  void sumBytes() {
+    liveBytes = 0;
+    keptBytes = 0;
+    for (int i = 0; i < size; i++) {
+      addBytes(children[i].liveBytes, children[i].keptBytes);
+    }
   }
 
   @Override

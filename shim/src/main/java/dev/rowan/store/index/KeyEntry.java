@@ -6,20 +6,30 @@ import java.util.Arrays;
 /**
  * A key with all its kept changes, as of the newest one. Immutable, and safe for any thread.
  *
- * <p>The entries of one key share an array of older row ids. When a new entry supersedes the
- * newest, the latter's id is written into the slot behind its own history. No entry reads beyond
- * its own {@code count}, and the slot at an entry's count only ever holds that entry's id. So
- * published entries stay intact when a batch is rolled back and the key is changed again.
+ * <p>The entries of one key share an array of older rows. When a new entry supersedes the newest,
+ * the latter's row is written into the slots behind its own history. No entry reads beyond its own
+ * {@code count}, and the slots at an entry's count only ever hold that entry's row. So published
+ * entries stay intact when a batch is rolled back and the key is changed again.
  */
 public final class KeyEntry {
+  /** Approximate bytes of a row in the database, without its key and value. */
+  public static final int ROW_BYTES = 64;
+
   private static final long[] NO_HISTORY = {};
 
   private final byte[] key;
 
-  /** The older row ids, ascending. A deletion is stored as {@code ~id}. */
+  /**
+   * Two slots for each older row, in ascending order: its id, or {@code ~id} for a deletion, and
+   * the bytes of all rows up to it.
+   */
   private final long[] history;
 
   private final int count;
+
+  /** Bytes of the newest row. */
+  private final int bytes;
+
   private final long id;
   private final long createRevision;
   private final long version;
@@ -29,6 +39,7 @@ public final class KeyEntry {
       byte[] key,
       long[] history,
       int count,
+      int bytes,
       long id,
       long createRevision,
       long version,
@@ -36,24 +47,31 @@ public final class KeyEntry {
     this.key = key;
     this.history = history;
     this.count = count;
+    this.bytes = bytes;
     this.id = id;
     this.createRevision = createRevision;
     this.version = version;
     this.leaseId = leaseId;
   }
 
-  static KeyEntry first(byte[] key, long id, long createRevision, long version, long leaseId) {
-    return new KeyEntry(key, NO_HISTORY, 0, id, createRevision, version, leaseId);
+  static KeyEntry first(
+      byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
+    int bytes = ROW_BYTES + key.length + valueBytes;
+    return new KeyEntry(key, NO_HISTORY, 0, bytes, id, createRevision, version, leaseId);
   }
 
   /** Creates the entry after one more change. Only the writer calls it, on the newest entry. */
-  KeyEntry next(long nextId, long nextCreateRevision, long nextVersion, long nextLeaseId) {
+  KeyEntry next(
+      long nextId, long nextCreateRevision, long nextVersion, long nextLeaseId, int valueBytes) {
     if (nextId <= id) {
       throw new IllegalArgumentException("row " + nextId + " does not follow row " + id);
     }
-    long[] ids = count < history.length ? history : Arrays.copyOf(history, grown(count));
-    ids[count] = signed(count);
-    return new KeyEntry(key, ids, count + 1, nextId, nextCreateRevision, nextVersion, nextLeaseId);
+    long[] rows = 2 * count < history.length ? history : Arrays.copyOf(history, 2 * grown(count));
+    rows[2 * count] = signed(count);
+    rows[2 * count + 1] = keptBytes();
+    int nextBytes = ROW_BYTES + key.length + valueBytes;
+    return new KeyEntry(
+        key, rows, count + 1, nextBytes, nextId, nextCreateRevision, nextVersion, nextLeaseId);
   }
 
   private static int grown(int length) {
@@ -100,6 +118,20 @@ public final class KeyEntry {
     return count + 1;
   }
 
+  /** Bytes of the newest row; 0 if that is a deletion. */
+  public int liveBytes() {
+    return deleted() ? 0 : bytes;
+  }
+
+  /** Bytes of all kept rows. */
+  public long keptBytes() {
+    return oldestBytes(count) + bytes;
+  }
+
+  private long oldestBytes(int changes) {
+    return changes == 0 ? 0 : history[2 * changes - 1];
+  }
+
   /** Number of kept changes after one revision, up to and including another. */
   public int changesBetween(long afterRevision, long throughRevision) {
     return lastThrough(throughRevision) - lastThrough(afterRevision);
@@ -123,7 +155,7 @@ public final class KeyEntry {
   /** The change at an index, from the oldest: its row id, or {@code ~id} for a deletion. */
   private long signed(int index) {
     if (index < count) {
-      return history[index];
+      return history[2 * index];
     }
     return version == 0 ? ~id : id;
   }
@@ -217,7 +249,11 @@ public final class KeyEntry {
 
   /** Creates an entry without the oldest changes. The newest change always stays. */
   KeyEntry withoutOldest(int changes) {
-    long[] kept = changes == count ? NO_HISTORY : Arrays.copyOfRange(history, changes, count);
-    return new KeyEntry(key, kept, count - changes, id, createRevision, version, leaseId);
+    long[] kept =
+        changes == count ? NO_HISTORY : Arrays.copyOfRange(history, 2 * changes, 2 * count);
+    for (int slot = 1; slot < kept.length; slot += 2) {
+      kept[slot] -= oldestBytes(changes);
+    }
+    return new KeyEntry(key, kept, count - changes, bytes, id, createRevision, version, leaseId);
   }
 }

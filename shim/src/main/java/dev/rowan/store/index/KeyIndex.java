@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>The tree</h2>
  *
- * The entries are in a B+tree. Each node knows three things about its subtree: the number of live
- * keys, for counts and ranks in O(log n); its newest revision, to find changes since a revision;
- * and the lowest compact revision at which it has garbage. The first change of a batch copies the
- * nodes on its path, and later changes of the batch write to the copies. {@link #publish} gives the
- * new root to readers, and nobody changes its nodes afterwards. {@link #discard} goes back to the
- * published root.
+ * The entries are in a B+tree. Each node knows four things about its subtree: the number of live
+ * keys, for counts and ranks in O(log n); the bytes of its rows, for the size of any range; its
+ * newest revision, to find changes since a revision; and the lowest compact revision at which it
+ * has garbage. The first change of a batch copies the nodes on its path, and later changes of the
+ * batch write to the copies. {@link #publish} gives the new root to readers, and nobody changes its
+ * nodes afterwards. {@link #discard} goes back to the published root.
  *
  * <p>The number of keys at an older revision is the present number, minus the keys created since,
  * plus those deleted since. In the example, a and b are live at 5 and both were created after 4, so
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *
  * 1,000,000 random keys of 36 bytes, compact object headers, serial collector, one thread of a
  * shared 2.8 GHz Xeon, best of five rounds of {@code KeyIndexBenchmark}: 114 bytes a key with the
- * key's own 48, and 24 for a second kept change; loading all 1.2 s; a put in batches of 64 3.4 µs
+ * key's own 48, and 32 for a second kept change; loading all 1.2 s; a put in batches of 64 3.4 µs
  * to a new and 3.8 µs to a present key, published singly 4.8 µs; a get 1.6 µs; a scan 0.03 µs a
  * row; a count of 100,000 keys 0.2 µs; garbage where there is none 3 ns.
  */
@@ -89,11 +89,12 @@ public final class KeyIndex {
   }
 
   /** Records a put. The index keeps the array. The ids of a key must ascend. */
-  public KeyEntry put(byte[] key, long id, long leaseId) {
+  public KeyEntry put(byte[] key, long id, long leaseId, int valueBytes) {
     KeyEntry before = tree.find(key);
     return before == null || before.deleted()
-        ? change(before, key, id, RowId.revision(id), 1, leaseId)
-        : change(before, key, id, before.createRevision(), before.version() + 1, leaseId);
+        ? change(before, key, id, RowId.revision(id), 1, leaseId, valueBytes)
+        : change(
+            before, key, id, before.createRevision(), before.version() + 1, leaseId, valueBytes);
   }
 
   /** Records the deletion of a live key. */
@@ -102,17 +103,25 @@ public final class KeyIndex {
     if (before == null || before.deleted()) {
       throw new IllegalArgumentException("row " + id + " deletes a key that is not live");
     }
-    return change(before, key, id, 0, 0, 0);
+    return change(before, key, id, 0, 0, 0, 0);
   }
 
   /**
    * Records a row of the log. Older rows of the key may be missing because they were pruned.
    * Version 0 is a deletion. The index keeps the array.
    */
-  public void load(byte[] key, long id, long createRevision, long version, long leaseId) {
+  public void load(
+      byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
     KeyEntry before = tree.find(key);
     boolean deletion = version == 0;
-    change(before, key, id, deletion ? 0 : createRevision, version, deletion ? 0 : leaseId);
+    change(
+        before,
+        key,
+        id,
+        deletion ? 0 : createRevision,
+        version,
+        deletion ? 0 : leaseId,
+        valueBytes);
   }
 
   private KeyEntry change(
@@ -121,13 +130,14 @@ public final class KeyIndex {
       long id,
       long createRevision,
       long version,
-      long leaseId) {
+      long leaseId,
+      int valueBytes) {
     KeyEntry after;
     if (before == null) {
-      after = KeyEntry.first(key, id, createRevision, version, leaseId);
+      after = KeyEntry.first(key, id, createRevision, version, leaseId, valueBytes);
       tree.insert(after);
     } else {
-      after = before.next(id, createRevision, version, leaseId);
+      after = before.next(id, createRevision, version, leaseId, valueBytes);
       tree.replace(after);
     }
     boolean wasLive = before != null && !before.deleted();

@@ -190,6 +190,74 @@ public final class KeyIndexView implements StoreView {
   }
 
   /**
+   * The bytes of some rows. Each row counts its key, its value and {@link KeyEntry#ROW_BYTES}.
+   *
+   * @param live the newest rows of the live keys
+   * @param kept all rows that are not pruned
+   */
+  public record Bytes(long live, long kept) {
+    /** The rows that a compaction at the newest revision would free. */
+    public long old() {
+      return kept - live;
+    }
+  }
+
+  /** The bytes of the whole store. */
+  public Bytes bytes() {
+    return new Bytes(root.liveBytes, root.keptBytes);
+  }
+
+  /** Sums the rows of a range that is not empty, in O(log n). */
+  public Bytes bytes(byte[] from, byte @Nullable [] to) {
+    Bytes start = bytesBelow(from);
+    Bytes end = to == null ? bytes() : bytesBelow(to);
+    return new Bytes(end.live - start.live, end.kept - start.kept);
+  }
+
+  private Bytes bytesBelow(byte[] key) {
+    long live = 0;
+    long kept = 0;
+    Node node = root;
+    while (node instanceof Inner inner) {
+      int slot = inner.slot(key);
+      for (int i = 0; i < slot; i++) {
+        live += inner.children[i].liveBytes;
+        kept += inner.children[i].keptBytes;
+      }
+      node = inner.children[slot];
+    }
+    Leaf leaf = (Leaf) node;
+    for (int i = leaf.to(key) - 1; i >= 0; i--) {
+      live += leaf.entries[i].liveBytes();
+      kept += leaf.entries[i].keptBytes();
+    }
+    return new Bytes(live, kept);
+  }
+
+  /**
+   * Finds the key that holds one of the store's bytes, if all kept rows are laid out in key order.
+   *
+   * @param offset less than the kept bytes of the whole store
+   */
+  public KeyEntry entryAtByte(long offset) {
+    long left = offset;
+    Node node = root;
+    while (node instanceof Inner inner) {
+      int slot = 0;
+      while (left >= inner.children[slot].keptBytes) {
+        left -= inner.children[slot++].keptBytes;
+      }
+      node = inner.children[slot];
+    }
+    KeyEntry[] entries = ((Leaf) node).entries;
+    int at = 0;
+    while (left >= entries[at].keptBytes()) {
+      left -= entries[at++].keptBytes();
+    }
+    return entries[at];
+  }
+
+  /**
    * Counts the keys of a range that are live at a revision, which must not be compacted. The cost
    * is that of the range's leaves that have changed since, or of the creations and deletions since,
    * whichever is less.

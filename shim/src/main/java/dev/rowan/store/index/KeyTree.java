@@ -56,6 +56,7 @@ final class KeyTree {
   /** Replaces the found entry by a newer one. */
   void replace(KeyEntry entry) {
     copyPath();
+    replaceBytes(entry);
     leaf.replace(position, entry);
     long revision = entry.modRevision();
     long garbageFrom = entry.garbageFrom();
@@ -68,14 +69,15 @@ final class KeyTree {
   /** Inserts the entry of the key that was not found. */
   void insert(KeyEntry entry) {
     copyPath();
-    Node right = insertIntoLeaf(~position, entry);
+    addBytes(entry.liveBytes(), entry.keptBytes());
+    Node right = divideBytes(leaf, insertIntoLeaf(~position, entry));
     long revision = entry.modRevision();
     long garbageFrom = entry.garbageFrom();
     for (int i = depth - 1; i >= 0; i--) {
       Inner parent = path[i];
       parent.recount(slots[i]);
       parent.widen(revision, garbageFrom);
-      right = right == null ? null : parent.insert(slots[i] + 1, right);
+      right = right == null ? null : divideBytes(parent, parent.insert(slots[i] + 1, right));
     }
     if (right != null) {
       Inner top = new Inner(batch);
@@ -83,6 +85,29 @@ final class KeyTree {
       root = top;
       top.insert(0, left);
       top.insert(1, right);
+      top.sumBytes();
+    }
+  }
+
+  /** Sums the bytes of both halves if a node was split. Returns the right one. */
+  private static @Nullable Node divideBytes(Node left, @Nullable Node right) {
+    if (right != null) {
+      left.sumBytes();
+      right.sumBytes();
+    }
+    return right;
+  }
+
+  private void replaceBytes(KeyEntry entry) {
+    KeyEntry found = leaf.entries[position];
+    addBytes(entry.liveBytes() - (long) found.liveBytes(), entry.keptBytes() - found.keptBytes());
+  }
+
+  /** Adds bytes to the leaf and to each node on the way to it. */
+  private void addBytes(long live, long kept) {
+    leaf.addBytes(live, kept);
+    for (int i = 0; i < depth; i++) {
+      path[i].addBytes(live, kept);
     }
   }
 
@@ -107,6 +132,7 @@ final class KeyTree {
   void shorten(KeyEntry entry) {
     copyPath();
     long before = leaf.entries[position].garbageFrom();
+    replaceBytes(entry);
     leaf.replace(position, entry);
     boundGarbage(before);
   }
@@ -114,7 +140,9 @@ final class KeyTree {
   /** Removes the found entry, and merges nodes that became small. */
   void remove() {
     copyPath();
-    long before = leaf.entries[position].garbageFrom();
+    KeyEntry found = leaf.entries[position];
+    long before = found.garbageFrom();
+    addBytes(-found.liveBytes(), -found.keptBytes());
     leaf.remove(position);
     boundGarbage(before);
     for (int i = depth - 1; i >= 0; i--) {

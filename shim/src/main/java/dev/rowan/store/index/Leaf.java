@@ -196,6 +196,7 @@ final class Leaf extends Node {
     System.arraycopy(leaf.entries, 0, entries, size, leaf.size);
     size += leaf.size;
     live += leaf.live;
+    addBytes(leaf.liveBytes, leaf.keptBytes);
     readPrefix();
     widen(leaf.newestRevision, leaf.garbageFrom);
   }
@@ -209,6 +210,15 @@ final class Leaf extends Node {
       newestRevision = Math.max(newestRevision, entries[i].modRevision());
     }
     boundGarbage();
+  }
+
+  @Override
+  void sumBytes() {
+    liveBytes = 0;
+    keptBytes = 0;
+    for (int i = 0; i < size; i++) {
+      addBytes(entries[i].liveBytes(), entries[i].keptBytes());
+    }
   }
 
   @Override

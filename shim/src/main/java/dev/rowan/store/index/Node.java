@@ -24,6 +24,12 @@ abstract sealed class Node permits Leaf, Inner {
   /** Number of live keys in this subtree. */
   int live;
 
+  /** Bytes of the newest rows of the live keys in this subtree. */
+  long liveBytes;
+
+  /** Bytes of all kept rows in this subtree. */
+  long keptBytes;
+
   /** Upper bound of the revisions in this subtree. */
   long newestRevision;
 
@@ -46,6 +52,9 @@ abstract sealed class Node permits Leaf, Inner {
   /** Computes the live keys and the bounds from the content. */
   abstract void summarize();
 
+  /** Computes the bytes from the content. */
+  abstract void sumBytes();
+
   /** Computes the lower bound of garbage from the content. */
   abstract void boundGarbage();
 
@@ -56,8 +65,15 @@ abstract sealed class Node permits Leaf, Inner {
   final void copySummaries(Node other) {
     size = other.size;
     live = other.live;
+    liveBytes = other.liveBytes;
+    keptBytes = other.keptBytes;
     newestRevision = other.newestRevision;
     garbageFrom = other.garbageFrom;
+  }
+
+  final void addBytes(long moreLive, long moreKept) {
+    liveBytes += moreLive;
+    keptBytes += moreKept;
   }
 
   final void widen(long revision, long garbageRevision) {

@@ -1,6 +1,5 @@
 package dev.rowan.store.maintenance;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
@@ -9,24 +8,21 @@ import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.PutRequest;
-import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.apply.WriteCost;
 import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
-import dev.rowan.support.Throttle;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Limits the size of the store (M-10). Every put, transaction and lease is checked, which costs two
- * reads of memory. Safe for any thread.
+ * reads of memory. With the fair policy, {@link FairQuota} decides instead. Safe for any thread.
  *
  * <p>The quota applies to the space in use, because databases reuse freed space: a compaction makes
  * room without defragmenting. The measured size is a second old at most, and later commits are
@@ -39,20 +35,10 @@ public final class Quota {
   /** The size of a lease, as etcd counts it. */
   private static final int LEASE_BYTES = 64;
 
-  /** kube-apiserver compacts only after it has written this key. */
-  private static final ByteString COMPACTOR_KEY = ByteString.copyFromUtf8("compact_rev_key");
-
-  /** The compactor writes a revision in decimal. */
-  private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
-
-  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
-
   private static final Logger log = LoggerFactory.getLogger(Quota.class);
 
   private final long configuredBytes;
   private final boolean raisesAlarm;
-  private final Throttle logged = new Throttle(LOG_INTERVAL);
-  private final AtomicBoolean rejected = new AtomicBoolean();
   private final StoreSize size;
   private final AlarmStore alarms;
   private final Sequencer sequencer;
@@ -62,8 +48,7 @@ public final class Quota {
    * Creates a quota.
    *
    * @param configuredBytes 0 for the default, negative for no limit
-   * @param raisesAlarm false if a full store must recover without an operator. kube-apiserver's
-   *     compactor may then exceed the quota, because it is what makes room
+   * @param raisesAlarm false with the fair policy
    * @param memberId the member that raises the alarm
    */
   public Quota(
@@ -94,7 +79,7 @@ public final class Quota {
 
   /** Whether four fifths of the quota are in use. */
   public boolean isNear() {
-    return !allows(Math.max(1, configuredBytes / 5));
+    return !fits(Math.max(1, configuredBytes / 5));
   }
 
   public boolean allows(PutRequest put) {
@@ -102,16 +87,7 @@ public final class Quota {
   }
 
   public boolean allows(TxnRequest txn) {
-    return allows(WriteCost.of(txn)) || (!raisesAlarm && isOfCompactor(txn));
-  }
-
-  private static boolean isOfCompactor(TxnRequest txn) {
-    if (txn.getSuccessCount() != 1
-        || !txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange)) {
-      return false;
-    }
-    PutRequest put = txn.getSuccess(0).getRequestPut();
-    return put.getKey().equals(COMPACTOR_KEY) && put.getValue().size() <= COMPACTOR_VALUE_BYTES_MAX;
+    return allows(WriteCost.of(txn));
   }
 
   public boolean allowsLease() {
@@ -119,6 +95,10 @@ public final class Quota {
   }
 
   private boolean allows(long cost) {
+    return !raisesAlarm || fits(cost);
+  }
+
+  private boolean fits(long cost) {
     return cost == 0 || configuredBytes < 0 || size.bytesInUse() + cost < configuredBytes;
   }
 
@@ -137,11 +117,6 @@ public final class Quota {
     }
   }
 
-  /** Whether a request was rejected without an alarm since the last call. */
-  public boolean takeRejection() {
-    return rejected.getAndSet(false);
-  }
-
   private static Command.Alarm command(AlarmAction action, AlarmMember alarm) {
     return new Command.Alarm(
         AlarmRequest.newBuilder()
@@ -151,17 +126,10 @@ public final class Quota {
             .build());
   }
 
-  /** Rejects a request that doesn't fit. If the policy has an alarm, that is raised first. */
+  /** Rejects a request that doesn't fit. The alarm is raised first. */
   public void reject(StreamObserver<?> reply) {
     EtcdException rejection = EtcdError.NO_SPACE.exception();
-    rejected.set(!raisesAlarm);
-    if (!raisesAlarm && logged.passes()) {
-      log.atError()
-          .addKeyValue("bytesInUse", size.bytesInUse())
-          .addKeyValue("quotaBytes", configuredBytes)
-          .log("the database has reached its quota; puts resume after a compaction makes room");
-    }
-    if (!raisesAlarm || alarms.committed().contains(ownAlarm)) {
+    if (alarms.committed().contains(ownAlarm)) {
       reply.onError(rejection);
       return;
     }

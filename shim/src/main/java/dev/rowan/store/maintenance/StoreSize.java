@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.index.KeyEntry;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
@@ -20,9 +21,6 @@ import org.slf4j.LoggerFactory;
  * database is unavailable, the last size stays.
  */
 public final class StoreSize {
-  /** Approximate size of a row without its key and value. */
-  private static final int ROW_BYTES = 64;
-
   /** The longest delay until changes by pruning and by other instances show. */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
@@ -52,13 +50,13 @@ public final class StoreSize {
   public void committed(List<Change> changes) {
     long bytes = 0;
     for (Change change : changes) {
-      bytes += ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+      bytes += KeyEntry.ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
     }
     bytesSince.addAndGet(bytes);
   }
 
   /** Queries the database for the size. */
-  public void measure() {
+  public synchronized void measure() {
     long counted = bytesSince.get();
     try {
       measured = revisionLog.size();

@@ -40,6 +40,9 @@ public interface CommandQueue {
   /** Whether commands have waited for a request's time without any progress. */
   boolean isStalled();
 
+  /** Whether owners take turns in the queue. */
+  boolean isFair();
+
   /** The head that the index is at, or is just being published at. */
   Head head();
 }

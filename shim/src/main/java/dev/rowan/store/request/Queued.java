@@ -1,7 +1,9 @@
 package dev.rowan.store.request;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.telemetry.tracing.CallTrace;
+import org.jspecify.annotations.Nullable;
 
 /** Work that waits for the sequencer. */
 public abstract class Queued extends TimedCall {
@@ -11,6 +13,16 @@ public abstract class Queued extends TimedCall {
 
   /** Bytes that it counts for while it waits. */
   public abstract int sizeBytes();
+
+  /** The first key that it changes, which names its owner; null if it changes none. */
+  @Nullable ByteString key() {
+    return null;
+  }
+
+  /** Whether a follower has forwarded it. */
+  boolean isForwarded() {
+    return false;
+  }
 
   /** Whether nobody waits for the response any more. */
   public abstract boolean closed();

@@ -1,11 +1,17 @@
 package dev.rowan.store.request;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,17 +22,32 @@ public final class QueuedCommand<R> extends Queued {
   private final Command<R> command;
   private final Caller caller;
   private final StreamObserver<R> reply;
+  private final Sender sender;
+
+  /** Null if the command was never postponed. Guarded by the lock of {@link Postponed}. */
+  private @Nullable Long postponedNanos;
+
+  /** Who has sent a command. */
+  public sealed interface Sender {
+    /** A follower has forwarded the command, and tries it again after a temporary rejection. */
+    record Follower() implements Sender {}
+
+    /** A client of this instance, or the instance itself, has sent the command. */
+    record Local(Postponed postponed) implements Sender {}
+  }
 
   public QueuedCommand(
       Command<R> command,
       Caller caller,
       StreamObserver<R> reply,
       long deadlineNanos,
-      CallTrace trace) {
+      CallTrace trace,
+      Sender sender) {
     super(deadlineNanos, trace);
     this.command = command;
     this.caller = caller;
     this.reply = reply;
+    this.sender = sender;
   }
 
   public Command<R> command() {
@@ -46,6 +67,64 @@ public final class QueuedCommand<R> extends Queued {
   @Override
   public int sizeBytes() {
     return command.sizeBytes();
+  }
+
+  @Override
+  @Nullable ByteString key() {
+    if (command instanceof Command.Put(var put)) {
+      return put.getKey();
+    }
+    if (command instanceof Command.DeleteRange(var deletion)) {
+      return deletion.getKey();
+    }
+    return command instanceof Command.Txn(var txn) ? firstKey(txn) : null;
+  }
+
+  private static @Nullable ByteString firstKey(TxnRequest txn) {
+    ByteString key = firstKey(txn.getSuccessList());
+    return key == null ? firstKey(txn.getFailureList()) : key;
+  }
+
+  private static @Nullable ByteString firstKey(List<RequestOp> ops) {
+    for (RequestOp op : ops) {
+      ByteString key =
+          switch (op.getRequestCase()) {
+            case REQUEST_PUT -> op.getRequestPut().getKey();
+            case REQUEST_DELETE_RANGE -> op.getRequestDeleteRange().getKey();
+            case REQUEST_TXN -> firstKey(op.getRequestTxn());
+            case REQUEST_RANGE, REQUEST_NOT_SET -> null;
+          };
+      if (key != null) {
+        return key;
+      }
+    }
+    return null;
+  }
+
+  @Override
+  boolean isForwarded() {
+    return sender instanceof Sender.Follower;
+  }
+
+  /** Answers with a rejection of the applier, or postpones the command if that is temporary. */
+  public void reject(EtcdException rejection) {
+    if (!(rejection.isTemporary()
+        && sender instanceof Sender.Local(var postponed)
+        && postponed.add(this))) {
+      fail(rejection);
+    }
+  }
+
+  /** The time since the first call. */
+  Duration postponedFor(long nowNanos) {
+    if (postponedNanos == null) {
+      postponedNanos = nowNanos;
+    }
+    return Duration.ofNanos(nowNanos - postponedNanos);
+  }
+
+  void restart(long deadlineNanos) {
+    extend(deadlineNanos);
   }
 
   /** Gives the response, unless the command has timed out. */

@@ -2,6 +2,7 @@ package dev.rowan.store.resources;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.model.ResourceName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -5,6 +5,8 @@ import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.Resource;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.model.ResourceName;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Reports the size and the write rate of each resource, such as all pods. Any thread. */
 public final class Resources {
@@ -24,15 +27,14 @@ public final class Resources {
 
   static final String OTHER = "other";
 
-  private final ResourceSizes sizes;
-  private final ResourceWrites writes;
+  private final KeyIndex index;
+  private final ResourceWrites writes = new ResourceWrites();
 
   /** Grows up to {@link #LABELS_MAX}, so that no counter ever decreases. */
   private final Set<ByteString> labelled = new HashSet<>();
 
-  public Resources(ResourceSizes sizes, ResourceWrites writes) {
-    this.sizes = sizes;
-    this.writes = writes;
+  public Resources(KeyIndex index) {
+    this.index = index;
   }
 
   /**
@@ -42,10 +44,9 @@ public final class Resources {
    * @param readable whether the caller may read all keys with a prefix
    */
   public HistoryResourcesResponse.Builder list(ByteString prefix, Predicate<ByteString> readable) {
-    ResourceSizes.Sizes measured = sizes.measured();
     HistoryResourcesResponse.Builder response =
-        HistoryResourcesResponse.newBuilder().setMeasuredMs(measured.timeMillis());
-    by(part -> named(part, prefix), measured).values().stream()
+        HistoryResourcesResponse.newBuilder().setMeasuredMs(System.currentTimeMillis());
+    below(prefix, UnaryOperator.identity()).values().stream()
         .filter(resource -> resource.getPrefix().startsWith(prefix))
         .filter(resource -> readable.test(resource.getPrefix()))
         .sorted(
@@ -57,32 +58,37 @@ public final class Resources {
     return response;
   }
 
-  /** The prefix under which a counted part is listed. */
-  private static ByteString named(ByteString part, ByteString prefix) {
-    if (prefix.isEmpty() || !part.startsWith(prefix)) {
-      return part.substring(0, ResourceName.length(part));
+  /** The prefix under which a key is listed. */
+  private static ByteString group(ByteString key, ByteString prefix) {
+    int resource = ResourceName.length(key);
+    if (prefix.isEmpty()) {
+      return key.substring(0, resource);
+    }
+    ByteString part = key.substring(0, ResourceName.partLength(key, resource));
+    if (!part.startsWith(prefix)) {
+      return key.substring(0, resource);
     }
     int end = ResourceName.afterSlash(part, prefix.size());
     return part.substring(0, end == 0 ? prefix.size() : end);
   }
 
-  /** Adds up the counted parts under new names. */
-  private Map<ByteString, Resource.Builder> by(
-      Function<ByteString, ByteString> name, ResourceSizes.Sizes measured) {
+  /** Adds up the groups below a prefix under new names. */
+  private Map<ByteString, Resource.Builder> below(
+      ByteString prefix, UnaryOperator<ByteString> name) {
     Map<ByteString, Resource.Builder> resources = new HashMap<>();
     Function<ByteString, Resource.Builder> of =
-        part ->
+        group ->
             resources.computeIfAbsent(
-                name.apply(part), prefix -> Resource.newBuilder().setPrefix(prefix));
-    measured
-        .parts()
-        .forEach((part, total) -> {
-          Resource.Builder resource = of.apply(part);
+                name.apply(group), named -> Resource.newBuilder().setPrefix(named));
+    ResourceSizes.below(prefix, index.view(), key -> group(key, prefix))
+        .forEach((group, total) -> {
+          Resource.Builder resource = of.apply(group);
           resource.setKeys(resource.getKeys() + total.keys());
           resource.setBytes(resource.getBytes() + total.bytes());
+          resource.setOldBytes(resource.getOldBytes() + total.oldBytes());
         });
     writes.forEach((part, count) -> {
-      Resource.Builder resource = of.apply(part);
+      Resource.Builder resource = of.apply(group(part, prefix));
       resource.setWrites(resource.getWrites() + count.writes());
       resource.setWritesPerSecond(resource.getWritesPerSecond() + count.rate());
     });
@@ -96,7 +102,7 @@ public final class Resources {
    */
   public synchronized List<Resource> forMetrics(Predicate<String> shown) {
     Map<ByteString, Resource.Builder> all =
-        by(part -> label(part.substring(0, ResourceName.length(part)), shown), sizes.measured());
+        below(ByteString.EMPTY, resource -> label(resource, shown));
     return all.values().stream().map(Resource.Builder::build).toList();
   }
 
@@ -114,9 +120,8 @@ public final class Resources {
     writes.committed(changes);
   }
 
-  /** Starts to count in the background. */
+  /** Starts to sample the write rates. */
   public void start(Threads threads) {
-    threads.every(ResourceSizes.PERIOD, sizes::check);
     threads.every(ResourceWrites.PERIOD, writes::sample);
   }
 }

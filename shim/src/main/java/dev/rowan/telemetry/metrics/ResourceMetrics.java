@@ -21,13 +21,11 @@ public record ResourceMetrics(Supplier<List<Resource>> resources) implements Mul
   @Override
   public MetricSnapshots collect() {
     GaugeSnapshot.Builder keys =
-        GaugeSnapshot.builder()
-            .name("rowan_resource_keys")
-            .help("Live keys by resource, as last counted.");
+        GaugeSnapshot.builder().name("rowan_resource_keys").help("Live keys by resource.");
     GaugeSnapshot.Builder bytes =
         GaugeSnapshot.builder()
             .name("rowan_resource_bytes")
-            .help("Bytes of live keys and their values by resource, as last counted.");
+            .help("Bytes of live keys and their values by resource.");
     CounterSnapshot.Builder writes =
         CounterSnapshot.builder()
             .name("rowan_resource_writes")

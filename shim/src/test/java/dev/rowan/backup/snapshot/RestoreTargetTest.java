@@ -98,7 +98,7 @@ class RestoreTargetTest {
     try (RestoreTarget target = RestoreTarget.openHashed(endpoint())) {
       for (long revision = 2; revision <= 5; revision++) {
         target.add(put(revision, "v" + revision));
-        index.load(new byte[] {'a'}, RowId.first(revision), revision, 1, 0);
+        index.load(new byte[] {'a'}, RowId.first(revision), revision, 1, 0, 0);
       }
       target.add(new MetaRow(LeaseRows.BUCKET, LeaseRows.id(7), LeaseRows.blob(7, 60)));
       hash = target.finish(5, 4).hash();

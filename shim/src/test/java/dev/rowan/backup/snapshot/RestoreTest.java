@@ -102,7 +102,8 @@ class RestoreTest {
           }
 
           @Override
-          public void row(long id, byte[] key, long created, long version, long leaseId) {
+          public void row(
+              long id, byte[] key, long created, long version, long leaseId, int valueBytes) {
             found.add(id);
           }
         });

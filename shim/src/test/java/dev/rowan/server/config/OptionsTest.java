@@ -150,6 +150,11 @@ class OptionsTest {
             + " bytes from 1 to 2146959359, or a size like 2MiB",
         "--quota-backend-bytes=2G | --quota-backend-bytes: \"2G\" is not a number of bytes, 0 for"
             + " 2 GiB, a negative number for no limit, or a size like 8GiB",
+        "--quota-policy=reject | --quota-policy: \"reject\" is not alarm or fair",
+        "--quota-limits=/a/=1MiB | --quota-limits needs --quota-policy fair",
+        "--quota-limits=/a/=1MiB,/a/=2MiB | --quota-limits names /a/ twice",
+        "--quota-limits=/a/ | --quota-limits: \"/a/\" is not a list like /registry/events/=512MiB,/tenant-a/=1GiB",
+        "--quota-limits=/a/=0 | --quota-limits: \"/a/=0\" is not a list like /registry/events/=512MiB,/tenant-a/=1GiB",
         "--unsafe-no-fsync=maybe | --unsafe-no-fsync: \"maybe\" is not true or false",
         "--grpc-keepalive-timeout=5 | --grpc-keepalive-timeout: \"5\" is not a duration like 100ms,"
             + " 5s or 1h30m",

@@ -90,7 +90,7 @@ class SelectionFuzzTest extends FuzzContract {
             .build();
     state.put(key, put);
     history.rows.put(id, put);
-    history.index.put(key.toByteArray(), id, put.getLease());
+    history.index.put(key.toByteArray(), id, put.getLease(), put.getValue().size());
   }
 
   private static RangeRequest request(Choices choices, int states) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class BacklogTest {
   private static final long MILLISECOND = Duration.ofMillis(1).toNanos();
 
-  private final Backlog backlog = new Backlog(1 << 20);
+  private final Backlog backlog = new Backlog(1 << 20, false);
 
   @Test
   void whoQueuedDuringAnAppendWaitsForThoseWhomItAnswered() {
@@ -77,8 +77,9 @@ final class BacklogTest {
                       Caller.INTERNAL,
                       new Unheard<>(),
                       0,
-                      CallTrace.NONE)))
-          .isTrue();
+                      CallTrace.NONE,
+                      new QueuedCommand.Sender.Follower())))
+          .isEmpty();
     }
   }
 

@@ -174,6 +174,7 @@ final class RejectedRequestTest {
             log,
             loaded,
             null,
+            null,
             Identity.of(loaded.head().clusterId(), 1, 2),
             Duration.ofSeconds(30),
             SmallStore.host());

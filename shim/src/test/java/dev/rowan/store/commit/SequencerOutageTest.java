@@ -183,6 +183,7 @@ final class SequencerOutageTest {
             failing,
             loaded,
             null,
+            null,
             Identity.of(loaded.head().clusterId(), 1, 2),
             timeout,
             SmallStore.host());

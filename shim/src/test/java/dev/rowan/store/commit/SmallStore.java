@@ -95,6 +95,7 @@ public final class SmallStore implements AutoCloseable {
             log,
             state,
             null,
+            null,
             Identity.of(state.head().clusterId(), 1, 2),
             CALL_MAX,
             Host.of(MemoryBudget.ofHeap(), fatal));

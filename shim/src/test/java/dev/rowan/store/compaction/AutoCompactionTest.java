@@ -21,7 +21,6 @@ class AutoCompactionTest {
   private @Nullable StreamObserver<CompactionResponse> unanswered;
   private boolean answers = true;
   private boolean leads = true;
-  private boolean full;
   private long revision = 1;
   private long nanos = 5_000_000_000L;
 
@@ -29,23 +28,8 @@ class AutoCompactionTest {
   void everythingIsKeptUnlessToldOtherwise() {
     assertThat(
             AutoCompaction.of(
-                new Retention.Everything(),
-                () -> 1,
-                () -> 1,
-                () -> true,
-                () -> false,
-                this::compact))
+                new Retention.Everything(), () -> 1, () -> 1, () -> true, this::compact))
         .isEmpty();
-  }
-
-  @Test
-  void fullStoreKeepsNoOldRevisions() {
-    AutoCompaction auto = begin(new Retention.Revisions(1000));
-    assertThat(steps(auto, 5)).isEmpty();
-
-    full = true;
-
-    assertThat(steps(auto, 1)).containsExactly(revision);
   }
 
   @Test
@@ -161,8 +145,7 @@ class AutoCompactionTest {
   }
 
   private AutoCompaction begin(Retention retention) {
-    return AutoCompaction.of(
-            retention, () -> revision, () -> nanos, () -> leads, () -> full, this::compact)
+    return AutoCompaction.of(retention, () -> revision, () -> nanos, () -> leads, this::compact)
         .orElseThrow();
   }
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** CFG-3. */
 class RevisionScheduleTest {
-  private final RevisionSchedule schedule = new RevisionSchedule(100, () -> false);
+  private final RevisionSchedule schedule = new RevisionSchedule(100);
 
   @ParameterizedTest
   @CsvSource({"1,0", "100,0", "101,1", "5000,4900"})

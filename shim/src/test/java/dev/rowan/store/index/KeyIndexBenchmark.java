@@ -79,13 +79,13 @@ final class KeyIndexBenchmark {
   private void loadAll() {
     for (byte[] key : keys) {
       revision++;
-      index.load(key, RowId.first(revision), revision, 1, 0);
+      index.load(key, RowId.first(revision), revision, 1, 0, 0);
     }
     index.publish(revision, -1, revision);
   }
 
   private void put(byte[] key, int batch) {
-    index.put(key, RowId.first(++revision), 0);
+    index.put(key, RowId.first(++revision), 0, 0);
     if (revision % batch == 0) {
       index.publish(revision, -1, revision);
     }

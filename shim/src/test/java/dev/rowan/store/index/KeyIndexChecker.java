@@ -42,7 +42,11 @@ final class KeyIndexChecker {
     List<KeyEntry> entries = new ArrayList<>();
     view.forEach(FIRST, null, entries::add);
     assertThat(entries).hasSameSizeAs(expected);
+    long offset = 0;
     for (int i = 0; i < entries.size(); i++) {
+      assertThat(view.entryAtByte(offset)).isSameAs(entries.get(i));
+      offset += entries.get(i).keptBytes();
+      assertThat(view.entryAtByte(offset - 1)).isSameAs(entries.get(i));
       assertThat(entries.get(i).key()).isEqualTo(expected.get(i));
       checkEntry(entries.get(i));
     }
@@ -72,6 +76,9 @@ final class KeyIndexChecker {
     view.forEachLive(from, to, (entry, id) -> live.add(id));
     assertThat(live).isEqualTo(model.visible(from, to, Long.MAX_VALUE));
     assertThat(view.count(from, to)).isEqualTo(live.size());
+    if (to == null || Arrays.compareUnsigned(from, to) < 0) {
+      assertThat(view.bytes(from, to)).isEqualTo(model.bytes(from, to));
+    }
 
     long revision = revision(random);
     List<Long> older = new ArrayList<>();

@@ -152,9 +152,9 @@ class KeyIndexRandomTest {
     long leaseId = random.nextInt(3);
     KeyModel.Row row = model.put(key, id, leaseId);
     if (random.nextInt(10) == 0) {
-      index.load(key, id, row.createRevision(), row.version(), leaseId);
+      index.load(key, id, row.createRevision(), row.version(), leaseId, row.valueBytes());
     } else {
-      assertThat(index.put(key, id, leaseId).version()).isEqualTo(row.version());
+      assertThat(index.put(key, id, leaseId, row.valueBytes()).version()).isEqualTo(row.version());
     }
   }
 

@@ -20,7 +20,7 @@ class KeyIndexScaleTest {
     int puts = 200_000;
     KeyIndexView early = index.view();
     for (int revision = 2; revision < puts + 2; revision++) {
-      index.put(hot, RowId.first(revision), 0);
+      index.put(hot, RowId.first(revision), 0, 0);
       if (revision % 3 == 0) {
         index.publish(revision, -1, revision);
       }
@@ -46,9 +46,9 @@ class KeyIndexScaleTest {
     byte[] hot = "hot".getBytes(UTF_8);
     int puts = 200_000;
     for (int revision = 2; revision < puts + 2; revision++) {
-      index.put(hot, RowId.first(revision), 0);
+      index.put(hot, RowId.first(revision), 0, 0);
       index.discard();
-      index.put(hot, RowId.first(revision), 1);
+      index.put(hot, RowId.first(revision), 1, 0);
       index.publish(revision, -1, revision);
     }
 
@@ -59,7 +59,7 @@ class KeyIndexScaleTest {
   void countsAreExactWithMoreBirthsAndDeathsThanTheLogHolds() {
     int keys = 100_000;
     for (int i = 0; i < keys; i++) {
-      index.put(key(i), RowId.first(i + 2), 0);
+      index.put(key(i), RowId.first(i + 2), 0, 0);
     }
     index.publish(keys + 1, -1, 1);
     for (int i = 0; i < keys; i += 2) {
@@ -83,7 +83,7 @@ class KeyIndexScaleTest {
   void emptiedRangesLeaveNoNodesBehind() {
     int keys = 100_000;
     for (int i = 0; i < keys; i++) {
-      index.load(key(i), RowId.first(i + 2), i + 2, 1, 0);
+      index.load(key(i), RowId.first(i + 2), i + 2, 1, 0, 0);
     }
     for (int i = 0; i < keys; i++) {
       if (i % 50 != 0) {
@@ -106,7 +106,7 @@ class KeyIndexScaleTest {
   void ascendingKeysFillTheirLeaves() {
     int keys = 64_000;
     for (int i = 0; i < keys; i++) {
-      index.put(key(i), RowId.first(i + 2), 0);
+      index.put(key(i), RowId.first(i + 2), 0, 0);
     }
     assertThat(leaves(index.working().root())).isEqualTo(keys / Node.FANOUT);
     KeyIndexChecker.checkTree(index.working().root());

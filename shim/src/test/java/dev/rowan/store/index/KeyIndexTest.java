@@ -45,7 +45,7 @@ class KeyIndexTest {
     publish(3);
     KeyIndexView before = index.view();
     KeyIndex other = new KeyIndex();
-    other.put(key("b"), RowId.first(9), 0);
+    other.put(key("b"), RowId.first(9), 0, 0);
     other.publish(9, 8, 40);
     KeyIndexView read = other.view();
 
@@ -83,7 +83,7 @@ class KeyIndexTest {
 
   @Test
   void aKeyMayChangeTwiceInOneRevision() {
-    index.put(key("a"), RowId.of(2, 0), 0);
+    index.put(key("a"), RowId.of(2, 0), 0, 0);
     KeyEntry entry = index.delete(key("a"), RowId.of(2, 1));
     publish(2);
     publish(3);
@@ -116,8 +116,8 @@ class KeyIndexTest {
 
   @Test
   void loadedRowsAreTakenAsTheyAreStored() {
-    index.load(key("a"), RowId.first(9), 4, 6, 77);
-    index.load(key("b"), RowId.first(10), 0, 0, 0);
+    index.load(key("a"), RowId.first(9), 4, 6, 77, 0);
+    index.load(key("b"), RowId.first(10), 0, 0, 0, 0);
     index.publish(12, 10, 5);
 
     KeyEntry a = Objects.requireNonNull(index.view().get(key("a")));
@@ -184,7 +184,7 @@ class KeyIndexTest {
   void keysAreOrderedAsUnsignedBytes() {
     byte[][] keys = {{0}, {0, 0}, {0, 1}, {1}, {0x7f}, {(byte) 0x80}, {(byte) 0xff}, {-1, 0}};
     for (int i = keys.length - 1; i >= 0; i--) {
-      index.put(keys[i], RowId.of(2, i), 0);
+      index.put(keys[i], RowId.of(2, i), 0, 0);
     }
     publish(2);
 
@@ -257,7 +257,7 @@ class KeyIndexTest {
   }
 
   private KeyEntry put(String key, long revision) {
-    return index.put(key(key), RowId.first(revision), 0);
+    return index.put(key(key), RowId.first(revision), 0, 0);
   }
 
   private KeyEntry delete(String key, long revision) {

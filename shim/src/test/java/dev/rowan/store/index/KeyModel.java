@@ -17,6 +17,11 @@ final class KeyModel {
       return version == 0;
     }
 
+    /** Varies from row to row. */
+    int valueBytes() {
+      return deletion() ? 0 : (int) (id % 997);
+    }
+
     long revision() {
       return RowId.revision(id);
     }
@@ -93,6 +98,20 @@ final class KeyModel {
     return keys.tailMap(from, true).keySet().stream()
         .takeWhile(key -> to == null || Arrays.compareUnsigned(key, to) < 0)
         .toList();
+  }
+
+  KeyIndexView.Bytes bytes(byte[] from, byte @Nullable [] to) {
+    long live = 0;
+    long kept = 0;
+    for (byte[] key : keys(from, to)) {
+      long newest = 0;
+      for (Row row : rows(key)) {
+        newest = KeyEntry.ROW_BYTES + key.length + row.valueBytes();
+        kept += newest;
+      }
+      live += live(key) ? newest : 0;
+    }
+    return new KeyIndexView.Bytes(live, kept);
   }
 
   /** Ids of the visible rows at a revision, by key. */

@@ -13,7 +13,7 @@ class UnsentEventsTest {
   void watchersShareOneLimit() {
     KeyIndex index = new KeyIndex();
     for (int revision = 1; revision <= UnsentEvents.EVENTS_MAX; revision++) {
-      index.put(new byte[] {1}, RowId.of(revision, 0), 0);
+      index.put(new byte[] {1}, RowId.of(revision, 0), 0, 0);
     }
     index.publish(UnsentEvents.EVENTS_MAX, -1, 1);
     Watcher first = watcher();

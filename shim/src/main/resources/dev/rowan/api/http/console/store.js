@@ -12,7 +12,9 @@ import {scopeForm} from './scope.js';
 const PARTS_MAX = 50;
 const LAG_SECONDS_MAX = 5;
 const INCIDENTS_MAX = 3;
-const ORDERS = {keys: 'Keys', bytes: 'Size', writes_per_second: 'Writes/s'};
+/** Growth that leaves more time than this is not worth a place on the page. */
+const SHOWN_SECONDS_MAX = 30 * 86400;
+const ORDERS = {keys: 'Keys', bytes: 'Size', old_bytes: 'Old revisions', writes_per_second: 'Writes/s'};
 
 export async function store(place, signal) {
   const {open} = place.values;
@@ -22,7 +24,6 @@ export async function store(place, signal) {
     open && call('history/resources', {prefix: btoa(open)}, signal),
   ]);
   const list = resources.resources ?? [];
-  const isCounted = Number(resources.measured_ms) > 0;
   const recent = h('section', {id: 'recent'});
   recentIncidents(place, INCIDENTS_MAX, signal).then(content => recent.append(...content));
   return {
@@ -30,12 +31,15 @@ export async function store(place, signal) {
     content: [
       h('h1', {tabindex: -1, id: 'title'}, 'What fills the store'),
       figures(status, list),
+      quota(place, resources.quota ?? {}),
       resources.follow && follow(resources.follow),
       resources.backup ? backup(resources.backup) : h('p', {class: 'quiet'}, 'This server has no continuous backup: --backup-url sets one up.'),
       (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
       recent,
-      list.length > 0 ? table(place, list, (parts || {}).resources ?? [], isCounted) : isCounted && await nothing(place),
-      measured(place, resources),
+      list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
+      h('p', {class: 'quiet'},
+        'Writes per second are those of the last minute. ',
+        place.values.at && 'These figures are those of now, not of the past.'),
     ],
   };
 }
@@ -58,18 +62,45 @@ async function nothing(place) {
 function figures(status, resources) {
   const sum = name => resources.reduce((all, each) => all + Number(each[name] ?? 0), 0);
   const used = Number(status.dbSizeInUse ?? status.dbSize ?? 0);
-  const quota = Number(status.dbSizeQuota ?? 0);
+  const most = Number(status.dbSizeQuota ?? 0);
   const figure = (name, value, ...more) => h('div', {}, h('dt', {}, name), h('dd', {}, value, ...more));
   return h('dl', {class: 'figures'},
-    figure('In use', size(used), quota > 0 && [
-      h('span', {class: 'quiet'}, ` of ${size(quota)}`),
-      h('meter', {min: 0, max: quota, high: quota * 0.8, value: used, 'aria-label': 'Share of the quota'}),
+    figure('In use', size(used), most > 0 && [
+      h('span', {class: 'quiet'}, ` of ${size(most)}`),
+      h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': 'Share of the quota'}),
     ]),
     resources.length > 0 && [
       sum('keys') > 0 && figure('Keys', number(sum('keys'))),
       figure('Writes per second', rate(sum('writes_per_second'))),
     ],
     figure('Revision', number(status.header?.revision ?? 0)));
+}
+
+/** Who grows fastest, who is refused, and the prefixes that have a limit. */
+function quota(place, state) {
+  const figure = (name, ...value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
+  const owner = ({prefix = ''}) =>
+    prefix === '' ? 'other keys' : h('a', {href: link(place, 'keys', {below: atob(prefix)})}, keyText(atob(prefix)));
+  const seconds = Number(state.seconds_left ?? 0);
+  const refused = state.refused ?? [];
+  return h('section', {id: 'quota', 'aria-label': 'Quota'},
+    refused.map(each => notice('bad', h('strong', {}, 'Writes to ', owner(each), ' are refused.'),
+      each.limit_bytes ? ' It has reached its limit.' : ` It has filled the store up to its reserve, and holds ${size(each.bytes)}.`,
+      ' Stop the client that writes there, and delete what isn’t needed. Writes resume after the next compaction.')),
+    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only leases and cleanup pass. Delete keys, or raise --quota-backend-bytes.'),
+    state.fastest && seconds < SHOWN_SECONDS_MAX && h('dl', {class: 'figures'},
+      figure('Grows fastest', owner(state.fastest)),
+      figure('Its growth', `${size(Math.round(state.bytes_per_second ?? 0))}/s`),
+      seconds > 0 && figure('Time left at this rate', timeLeft(seconds))),
+    state.limited && h('dl', {class: 'figures'}, state.limited.map(each => figure(owner(each),
+      size(each.bytes ?? 0),
+      h('span', {class: 'quiet'}, ` of ${size(each.limit_bytes)}`),
+      h('meter', {min: 0, max: each.limit_bytes, high: each.limit_bytes * 0.8, value: each.bytes ?? 0, 'aria-label': 'Share of the limit'})))));
+}
+
+function timeLeft(seconds) {
+  const [unit, length] = [['day', 86400], ['hour', 3600], ['minute', 60]].find(([, each]) => seconds >= 2 * each) ?? ['second', 1];
+  return count(Math.round(seconds / length), unit);
 }
 
 /** The store that this one follows, or has taken over from. */
@@ -104,8 +135,8 @@ function backup(state) {
       h('strong', {}, `The backup fails: ${state.failing.join(', ')}.`), ' The server’s log has the error.'));
 }
 
-function table(place, resources, parts, isCounted) {
-  const {open, order = isCounted ? 'bytes' : 'writes_per_second'} = place.values;
+function table(place, resources, parts) {
+  const {open, order = 'bytes'} = place.values;
   const largest = Math.max(...resources.map(each => Number(each[order] ?? 0)));
   const sorted = list => [...list].sort((one, other) => (other[order] ?? 0) - (one[order] ?? 0));
   const row = (each, parent) => {
@@ -124,8 +155,9 @@ function table(place, resources, parts, isCounted) {
         h('a', {href: link(place, 'keys', {below: prefix})},
           prefix === '' ? 'other keys' : prefix === parent ? 'others' : keyText(prefix, parent))),
       h('td', {class: 'share'}, bar),
-      cell('keys', isCounted ? number(each.keys ?? 0) : '…'),
-      cell('bytes', isCounted ? size(each.bytes ?? 0) : '…'),
+      cell('keys', number(each.keys ?? 0)),
+      cell('bytes', size(each.bytes ?? 0)),
+      cell('old_bytes', size(each.old_bytes ?? 0)),
       cell('writes_per_second', rate(each.writes_per_second ?? 0)));
   };
   const heads = Object.entries(ORDERS).map(([name, label]) =>
@@ -138,18 +170,9 @@ function table(place, resources, parts, isCounted) {
       atob(each.prefix ?? '') === open && [
         sorted(parts).slice(0, PARTS_MAX).map(part => row(part, open)),
         parts.length > PARTS_MAX && h('tr', {class: 'part'},
-          h('td', {colspan: 5, class: 'main quiet'}, `and ${count(parts.length - PARTS_MAX, 'other')}`)),
+          h('td', {colspan: 6, class: 'main quiet'}, `and ${count(parts.length - PARTS_MAX, 'other')}`)),
         parts.length === 0 && h('tr', {class: 'part'},
-          h('td', {colspan: 5, class: 'main quiet'}, 'It has no parts.')),
+          h('td', {colspan: 6, class: 'main quiet'}, 'It has no parts.')),
       ],
     ])));
-}
-
-function measured(place, answer) {
-  return h('p', {class: 'quiet'},
-    Number(answer.measured_ms)
-      ? ['Keys and sizes were counted ', timeText(answer.measured_ms, 'ago'), '. ']
-      : 'The server is counting keys and sizes. Refresh in a moment to see them. ',
-    'Writes per second are those of the last minute. ',
-    place.values.at && 'These figures are those of now, not of the past.');
 }

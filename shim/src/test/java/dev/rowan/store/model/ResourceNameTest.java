@@ -1,4 +1,4 @@
-package dev.rowan.store.resources;
+package dev.rowan.store.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.rowan.store.resources;
+package dev.rowan.store.model;
 
 import com.google.protobuf.ByteString;
 import java.util.Set;
@@ -17,7 +17,7 @@ import java.util.Set;
  * greeting                                     (empty)
  * </pre>
  */
-final class ResourceName {
+public final class ResourceName {
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
   private static final ByteString SERVICES = ByteString.copyFromUtf8("/registry/services/");
 
@@ -27,7 +27,7 @@ final class ResourceName {
   private ResourceName() {}
 
   /** Length of the resource's prefix, with its last slash; 0 if the key has no path. */
-  static int length(ByteString key) {
+  public static int length(ByteString key) {
     if (!key.startsWith(REGISTRY)) {
       return afterSlash(key, 1);
     }
@@ -38,7 +38,7 @@ final class ResourceName {
   }
 
   /** Length of the prefix of the resource's part, such as a namespace; the resource's if none. */
-  static int partLength(ByteString key, int resource) {
+  public static int partLength(ByteString key, int resource) {
     return resource == 0 ? 0 : Math.max(resource, afterSlash(key, resource));
   }
 
@@ -49,7 +49,7 @@ final class ResourceName {
    * @param known the prefixes that are counted
    * @param max most prefixes. Resources may add {@link #WHOLE_MAX} more
    */
-  static ByteString counted(ByteString key, Set<ByteString> known, int max) {
+  public static ByteString counted(ByteString key, Set<ByteString> known, int max) {
     int resource = length(key);
     ByteString part = key.substring(0, partLength(key, resource));
     if (known.size() < max || known.contains(part)) {
@@ -60,7 +60,7 @@ final class ResourceName {
   }
 
   /** The end of the path's element that begins at an index, with its slash; 0 if there is none. */
-  static int afterSlash(ByteString key, int from) {
+  public static int afterSlash(ByteString key, int from) {
     for (int i = from; i < key.size(); i++) {
       if (key.byteAt(i) == '/') {
         return i + 1;

@@ -1,0 +1,161 @@
+package dev.rowan.it.instances;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Server;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.rowanpb.HistoryGrpc;
+import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** All instances and members refuse the same flood, also after a restart, and recover together. */
+@Suite.Ci
+final class FairQuotaIT {
+  private static final String[] FLAGS = {"--quota-policy=fair", "--quota-backend-bytes=32MiB"};
+  private static final String REPORTS = "/registry/example.com/reports/team-a/";
+  private static final String LEASE = "/registry/leases/kube-node-lease/node";
+
+  private final Random random = new Random(1);
+
+  /** The bytes of a report that PostgreSQL can't compress. */
+  private int randomBytes = 75_000;
+
+  @Test
+  void instancesOverPostgresAgree() {
+    overInstances(PostgresServer.shared().newDatabase());
+  }
+
+  @Test
+  @Suite.Databases
+  void instancesOverPostgresAgreeIfItCompressesTheFlood() {
+    randomBytes = 20_000;
+    overInstances(PostgresServer.shared().newDatabase());
+  }
+
+  @Test
+  @Suite.Databases
+  void instancesOverMariaDbAgree() {
+    overInstances(MariaDbServer.shared().newDatabase());
+  }
+
+  private void overInstances(String endpoint) {
+    try (Server first = Embedded.over(endpoint, FLAGS);
+        Server second = Embedded.over(endpoint, FLAGS)) {
+      floodAndCleanUp(second, first);
+    }
+  }
+
+  @Test
+  void followerAndLeaderOfAQuorumAgree() {
+    List<Server> members = Embedded.quorum(3, FLAGS);
+    try {
+      floodAndCleanUp(Server.follower(members), Server.leader(members));
+    } finally {
+      members.forEach(Server::close);
+    }
+  }
+
+  private void floodAndCleanUp(Server flooded, Server restarted) {
+    try (Client client = flooded.client()) {
+      int objects = floodUntilRefused(client, 0);
+      restarted.restart();
+      try (Client other = restarted.client()) {
+        await()
+            .ignoreExceptions()
+            .untilAsserted(() -> assertThat(sizes(other)).isEqualTo(sizes(client)));
+        // The measured size may fall a little, which admits a few more.
+        int more = floodUntilRefused(other, objects);
+        assertThat(more).isLessThan(objects + objects / 10);
+        // These updates alone are more than the reserve can hold.
+        for (int i = 0; i < more / 4; i++) {
+          put(client, REPORTS + i, report(true));
+          put(other, LEASE, "renewed");
+        }
+        for (int i = 0; i < more; i++) {
+          var _ =
+              client
+                  .kv()
+                  .deleteRange(
+                      DeleteRangeRequest.newBuilder()
+                          .setKey(ByteString.copyFromUtf8(REPORTS + i))
+                          .build());
+        }
+        put(other, LEASE, "renewed");
+        long revision =
+            other
+                .maintenance()
+                .status(StatusRequest.getDefaultInstance())
+                .getHeader()
+                .getRevision();
+        var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .ignoreExceptions()
+            .untilAsserted(() -> put(client, REPORTS + 0, report(false)));
+      }
+    }
+  }
+
+  /** Returns the number of the first object that is refused. */
+  private int floodUntilRefused(Client client, int first) {
+    for (int i = first; ; i++) {
+      try {
+        put(client, REPORTS + i, report(false));
+      } catch (StatusRuntimeException e) {
+        assertThat(e)
+            .hasMessageStartingWith(
+                "RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded: "
+                    + REPORTS
+                    + " has filled");
+        return i;
+      }
+    }
+  }
+
+  private static List<String> sizes(Client client) {
+    return HistoryGrpc.newBlockingStub(client.channel())
+        .resources(HistoryResourcesRequest.getDefaultInstance())
+        .getResourcesList()
+        .stream()
+        .map(each ->
+            each.getPrefix().toStringUtf8() + " " + each.getBytes() + " " + each.getOldBytes())
+        .toList();
+  }
+
+  private String report(boolean terminating) {
+    byte[] spec = new byte[75_000];
+    random.nextBytes(spec);
+    Arrays.fill(spec, 0, spec.length - randomBytes, (byte) 0);
+    return "{\"apiVersion\":\"example.com/v1\",\"kind\":\"Report\",\"metadata\":{%s},\"spec\":\"%s\"}"
+        .formatted(
+            terminating ? "\"deletionTimestamp\":\"2030-01-01T00:00:00Z\"" : "",
+            Base64.getEncoder().encodeToString(spec));
+  }
+
+  private static void put(Client client, String key, String value) {
+    var _ =
+        client
+            .kv()
+            .put(
+                PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFromUtf8(value))
+                    .build());
+  }
+}

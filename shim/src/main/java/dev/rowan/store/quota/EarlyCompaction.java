@@ -1,0 +1,154 @@
+package dev.rowan.store.quota;
+
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.CommandQueue;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator. The
+ * deletion of an object with a finalizer writes the object again, so no reserve could hold the
+ * cleanup of a flood. The timer thread calls {@link #step}.
+ */
+public final class EarlyCompaction {
+  /** The revisions that {@link Level#NEAR} keeps: as many as kube-apiserver does at least. */
+  private static final Duration KEPT = Duration.ofMinutes(5);
+
+  /** Time between two compactions that keep so much. */
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+  /** The revisions that {@link Level#URGENT} keeps, for watchers that are slightly behind. */
+  private static final Duration URGENT_KEPT = Duration.ofSeconds(1);
+
+  /** Time between two steps, and the same near the quota, where writes may wait for them. */
+  private static final Duration PERIOD = Duration.ofSeconds(1);
+
+  private static final Duration NEAR_PERIOD = Duration.ofMillis(100);
+
+  private static final Logger log = LoggerFactory.getLogger(EarlyCompaction.class);
+
+  private final FairQuota quota;
+  private final KeyIndex index;
+  private final CommandQueue sequencer;
+  private final Consumer<Runnable> prune;
+  private final Clock clock;
+
+  /** When each revision was first seen, the oldest first. At most one is older than KEPT. */
+  private final Deque<Seen> seen = new ArrayDeque<>();
+
+  private final AtomicLong count = new AtomicLong();
+  private long compactedNanos;
+  private long prunedTo = -1;
+
+  /** Whether a compaction or its pruning is in progress. */
+  private volatile boolean busy;
+
+  private record Seen(long revision, long nanos) {}
+
+  /**
+   * @param prune prunes all compacted rows without delay, and then runs an action
+   */
+  public EarlyCompaction(
+      FairQuota quota,
+      KeyIndex index,
+      CommandQueue sequencer,
+      Consumer<Runnable> prune,
+      Clock clock) {
+    this.quota = quota;
+    this.index = index;
+    this.sequencer = sequencer;
+    this.prune = prune;
+    this.clock = clock;
+    this.compactedNanos = clock.nanoTime();
+  }
+
+  /**
+   * Starts a compaction or its pruning, if one is due. Returns the pause before the next step.
+   *
+   * @param leads whether this instance compacts. Every instance prunes
+   */
+  public Duration step(boolean leads) {
+    KeyIndexView view = index.view();
+    note(view);
+    if (!quota.hasReached(Level.NEAR)) {
+      return PERIOD;
+    }
+    if (!busy) {
+      makeRoom(view, leads);
+    }
+    return NEAR_PERIOD;
+  }
+
+  private void makeRoom(KeyIndexView view, boolean leads) {
+    if (view.compactRevision() != prunedTo) {
+      prunedTo = view.compactRevision();
+      busy = true;
+      prune.accept(() -> busy = false);
+    } else if (leads && quota.canMakeRoom(view)) {
+      long revision = dueRevision();
+      if (revision > view.compactRevision()) {
+        compact(revision);
+      }
+    }
+  }
+
+  private void note(KeyIndexView view) {
+    if (seen.isEmpty() || seen.getLast().revision != view.revision()) {
+      seen.addLast(new Seen(view.revision(), clock.nanoTime()));
+    }
+    Seen oldest = seen.removeFirst();
+    while (!seen.isEmpty() && isOlder(seen.getFirst().nanos, KEPT)) {
+      oldest = seen.removeFirst();
+    }
+    seen.addFirst(oldest);
+  }
+
+  /** Returns -1 if no compaction is due. */
+  private long dueRevision() {
+    boolean urgent = quota.hasReached(Level.URGENT);
+    if (urgent || isOlder(compactedNanos, INTERVAL)) {
+      for (Seen each : seen.reversed()) {
+        if (isOlder(each.nanos, urgent ? URGENT_KEPT : KEPT)) {
+          return each.revision;
+        }
+      }
+    }
+    return -1;
+  }
+
+  private boolean isOlder(long nanos, Duration age) {
+    return clock.since(nanos).compareTo(age) >= 0;
+  }
+
+  private void compact(long revision) {
+    busy = true;
+    compactedNanos = clock.nanoTime();
+    var _ =
+        sequencer
+            .submit(
+                new Command.Compact(CompactionRequest.newBuilder().setRevision(revision).build()))
+            .whenComplete((_, rejection) -> {
+              if (rejection == null) {
+                count.incrementAndGet();
+                log.atInfo()
+                    .addKeyValue("revision", revision)
+                    .log("compacted early, because the store is near its quota");
+              }
+              busy = false;
+            });
+  }
+
+  /** The compactions of this instance. Any thread. */
+  public long count() {
+    return count.get();
+  }
+}

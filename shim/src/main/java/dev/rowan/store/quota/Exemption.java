@@ -1,0 +1,83 @@
+package dev.rowan.store.quota;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.store.index.KeyEntry;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a put may use the reserve, or pass although its owner is refused. Kubernetes deletes most
+ * objects with a few updates, and keeps nodes and controllers alive by updating leases. A loop
+ * sends the same kind of updates, so each exemption ends after a number of the key's revisions.
+ */
+enum Exemption {
+  NONE,
+
+  /** The update helps to remove an object, or makes it smaller. */
+  CLEANUP,
+
+  /** The put writes a small Kubernetes lease. */
+  LEASE;
+
+  /** Leases have a few hundred bytes. */
+  private static final int LEASE_BYTES_MAX = 4096;
+
+  /** A leader election writes 300 revisions in the ten minutes that kube-apiserver keeps. */
+  private static final int LEASE_REVISIONS_MAX = 1_000;
+
+  /** A terminating object gets new conditions and finalizers, each with its managed fields. */
+  private static final int TERMINATING_GROWTH_BYTES_MAX = 4096;
+
+  private static final int TERMINATING_REVISIONS_MAX = 16;
+
+  /** An encrypted object is recognised only by its size. A deletion timestamp adds 90 bytes. */
+  private static final int ENCRYPTED_GROWTH_BYTES_MAX = 256;
+
+  private static final int ENCRYPTED_REVISIONS_MAX = 4;
+
+  /** The resources of leases, below any {@code --etcd-prefix}. */
+  private static final Pattern LEASES = Pattern.compile("/(|master|peerserver)leases/");
+
+  /**
+   * Classifies a put.
+   *
+   * @param before the key's entry; null if the put creates the key
+   */
+  static Exemption of(PutRequest put, @Nullable KeyEntry before, FairQuota.Batch batch)
+      throws LogException {
+    if (put.getSerializedSize() <= LEASE_BYTES_MAX
+        && LEASES.matcher(put.getKey().toStringUtf8()).find()
+        && (before == null || before.changesKept() <= LEASE_REVISIONS_MAX)) {
+      return LEASE;
+    }
+    return before != null && !put.getIgnoreValue() && cleansUp(put, before, batch) ? CLEANUP : NONE;
+  }
+
+  private static boolean cleansUp(PutRequest put, KeyEntry before, FairQuota.Batch batch)
+      throws LogException {
+    long growth = FairQuota.bytes(put, before) - before.liveBytes();
+    if (growth < 0) {
+      return true;
+    }
+    KubernetesObject object =
+        growth > TERMINATING_GROWTH_BYTES_MAX ? null : KubernetesObject.of(put.getValue());
+    if (object == null) {
+      return false;
+    }
+    if (object.encryption() != null) {
+      return growth <= ENCRYPTED_GROWTH_BYTES_MAX
+          && before.changesKept() <= ENCRYPTED_REVISIONS_MAX;
+    }
+    return object.isTerminating()
+        && (before.changesKept() <= TERMINATING_REVISIONS_MAX
+            || !isTerminating(batch.value(before)));
+  }
+
+  private static boolean isTerminating(ByteString value) {
+    KubernetesObject object = KubernetesObject.of(value);
+    return object != null && object.isTerminating();
+  }
+}

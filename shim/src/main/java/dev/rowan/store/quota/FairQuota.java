@@ -1,0 +1,293 @@
+package dev.rowan.store.quota;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.rowanpb.QuotaOwner;
+import dev.rowan.proto.rowanpb.QuotaState;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.index.KeyEntry;
+import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which writes a store with {@code --quota-policy fair} refuses. The applier asks it for
+ * each command, so the decision includes all earlier writes of every instance. Runs on the
+ * sequencer's thread, unless a method says otherwise.
+ *
+ * <p>The {@link Level}s are shares of the database's own size. The owners' bytes come from the key
+ * index, which doesn't know of compression.
+ */
+public final class FairQuota {
+  /** kube-apiserver compacts only after it has written this key. */
+  private static final ByteString COMPACTOR_KEY = ByteString.copyFromUtf8("compact_rev_key");
+
+  /** The compactor writes a revision in decimal. */
+  private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
+
+  /** The offenders are determined again when this part of the quota was written or freed. */
+  private static final int RESOLUTION = 512;
+
+  private final long quotaBytes;
+  private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
+  private final KeyIndex index;
+  private final Baseline baseline;
+  private final LongSupplier bytesInUse;
+  private final Refusals refusals;
+
+  /** Null if the offenders must be determined again. */
+  private @Nullable Verdict verdict;
+
+  private long admittedBytes;
+
+  /** The batch that a command is applied to. */
+  public interface Batch {
+    /** The index with the batch's changes. */
+    KeyIndexView view();
+
+    /** The newest value of a live key. May read the log. */
+    ByteString value(KeyEntry entry) throws LogException;
+
+    void setMeta(String bucket, ByteString id, @Nullable ByteString blob);
+  }
+
+  /** The offenders, and the state from which they follow. */
+  private record Verdict(
+      Map<KeyOwner, Long> offenders, Usage baseline, long usedBytes, long keptBytes) {}
+
+  /**
+   * @param quotaBytes negative for no quota
+   * @param limits the most bytes below each prefix
+   * @param bytesInUse the size of the store, including all published commits
+   */
+  public FairQuota(
+      long quotaBytes,
+      Map<ByteString, Long> limits,
+      KeyIndex index,
+      Baseline baseline,
+      LongSupplier bytesInUse,
+      Clock clock) {
+    this.quotaBytes = quotaBytes;
+    limits.forEach((prefix, bytes) -> this.limits.put(new KeyOwner(prefix, false), bytes));
+    this.index = index;
+    this.baseline = baseline;
+    this.bytesInUse = bytesInUse;
+    this.refusals = new Refusals(quotaBytes, clock);
+  }
+
+  /** The bytes of the row that a put writes. */
+  static long bytes(PutRequest put, @Nullable KeyEntry before) {
+    return put.getIgnoreValue() && before != null
+        ? before.liveBytes()
+        : (long) KeyEntry.ROW_BYTES + put.getKey().size() + put.getValue().size();
+  }
+
+  /** Admits the puts of one command, or throws the refusal. */
+  public void admit(List<PutRequest> puts, Batch batch) throws LogException {
+    if (puts.isEmpty() || isOfCompactor(puts)) {
+      return;
+    }
+    KeyIndexView view = batch.view();
+    long usedBytes = usedBytes(view);
+    moveBaseline(usedBytes, batch);
+    if (limits.isEmpty() && isFarFromNear(puts, usedBytes)) {
+      verdict = null;
+      return;
+    }
+    long costBytes = 0;
+    Map<KeyOwner, Long> limitedBytes = new HashMap<>();
+    for (PutRequest put : puts) {
+      KeyEntry entry = index.get(put.getKey().toByteArray());
+      KeyEntry before = entry == null || entry.deleted() ? null : entry;
+      costBytes += bytes(put, before);
+      Refusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
+      reason = reason != null ? reason : offence(put.getKey(), usedBytes, view);
+      if (reason != null || usedBytes + costBytes >= Level.WRITES_END.of(quotaBytes)) {
+        requireExemption(put, before, reason, usedBytes + costBytes, batch);
+      }
+    }
+    admittedBytes += costBytes;
+  }
+
+  /** Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds. */
+  public void admitLease(Batch batch) {
+    if (usedBytes(batch.view()) >= Level.CLEANUP_ENDS.of(quotaBytes)) {
+      throw refusals.refuse(new Refusals.Full(), canMakeRoom(batch.view()));
+    }
+  }
+
+  private static boolean isOfCompactor(List<PutRequest> puts) {
+    return puts.size() == 1
+        && puts.getFirst().getKey().equals(COMPACTOR_KEY)
+        && puts.getFirst().getValue().size() <= COMPACTOR_VALUE_BYTES_MAX;
+  }
+
+  private boolean isFarFromNear(List<PutRequest> puts, long usedBytes) {
+    long bytes = usedBytes;
+    for (PutRequest put : puts) {
+      bytes += bytes(put, null);
+    }
+    return bytes < Level.NEAR.of(quotaBytes);
+  }
+
+  private long usedBytes(KeyIndexView pending) {
+    return bytesInUse.getAsLong() + pending.bytes().kept() - index.view().bytes().kept();
+  }
+
+  /**
+   * Records or removes the baseline. A store that is beyond the baseline's level already, as after
+   * an import, is treated as if its owners had grown in proportion.
+   */
+  private void moveBaseline(long usedBytes, Batch batch) {
+    long level = Level.BASELINE.of(quotaBytes);
+    if (baseline.current() == null
+        ? usedBytes >= level
+        : usedBytes < Level.RELAXED.of(quotaBytes)) {
+      ByteString blob =
+          usedBytes < level
+              ? null
+              : Usage.of(batch.view()).times((double) level / usedBytes).encode();
+      baseline.set(blob);
+      batch.setMeta(Baseline.BUCKET, Baseline.ID, blob);
+    }
+  }
+
+  /**
+   * @param added the bytes of the command's earlier puts below each limit
+   */
+  private Refusals.@Nullable Reason overLimit(
+      PutRequest put, long costBytes, Map<KeyOwner, Long> added, KeyIndexView view) {
+    for (Map.Entry<KeyOwner, Long> limit : limits.entrySet()) {
+      KeyOwner owner = limit.getKey();
+      if (put.getKey().startsWith(owner.prefix())) {
+        long bytes = owner.bytes(view).kept();
+        if (bytes + added.merge(owner, costBytes, Long::sum) > limit.getValue()) {
+          return new Refusals.OverLimit(owner, bytes, limit.getValue());
+        }
+      }
+    }
+    return null;
+  }
+
+  private Refusals.@Nullable Reason offence(ByteString key, long usedBytes, KeyIndexView view) {
+    Map<KeyOwner, Long> offenders = currentOffenders(usedBytes, view);
+    if (offenders.isEmpty()) {
+      return null;
+    }
+    List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(key).reversed());
+    if (offenders.containsKey(KeyOwner.STORE) && owners.getLast().bytes(view).kept() == 0) {
+      // A flood may invent a resource for each key.
+      owners.add(KeyOwner.STORE);
+    }
+    for (KeyOwner owner : owners) {
+      Long excess = offenders.get(owner);
+      if (excess != null) {
+        KeyIndexView.Bytes bytes = owner.bytes(view);
+        return new Refusals.Offence(owner, bytes.kept(), view.bytes().kept(), bytes.old() > excess);
+      }
+    }
+    return null;
+  }
+
+  private Map<KeyOwner, Long> currentOffenders(long usedBytes, KeyIndexView view) {
+    Usage since = baseline.current();
+    if (since == null || usedBytes < Level.NEAR.of(quotaBytes)) {
+      return Map.of();
+    }
+    long keptBytes = view.bytes().kept();
+    Verdict last = verdict;
+    if (last == null
+        || !last.baseline.equals(since)
+        || admittedBytes
+                + Math.abs(usedBytes - last.usedBytes)
+                + Math.abs(keptBytes - last.keptBytes)
+            > 3 * quotaBytes / RESOLUTION) {
+      last = new Verdict(offenders(view, since, usedBytes), since, usedBytes, keptBytes);
+      verdict = last;
+      admittedBytes = 0;
+    }
+    return last.offenders;
+  }
+
+  private Map<KeyOwner, Long> offenders(KeyIndexView view, Usage since, long usedBytes) {
+    // PostgreSQL compresses large values. A ratio below 1 only means that the size is outdated.
+    double compression = Math.max(1, (double) view.bytes().kept() / usedBytes);
+    long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
+    return Offenders.find(Usage.of(view), since, (long) (roomBytes * compression));
+  }
+
+  /**
+   * Throws the refusal of a put that an ordinary write would get, unless the put is exempt.
+   *
+   * @param reason null if the store as a whole lacks room
+   * @param usedBytes the size after the put
+   */
+  private void requireExemption(
+      PutRequest put,
+      @Nullable KeyEntry before,
+      Refusals.@Nullable Reason reason,
+      long usedBytes,
+      Batch batch)
+      throws LogException {
+    Exemption exemption = Exemption.of(put, before, batch);
+    boolean makesRoom = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
+    if (reason != null && (exemption == Exemption.NONE || before == null)) {
+      throw refusals.refuse(
+          reason,
+          makesRoom && reason instanceof Refusals.Offence offence && offence.inOldRevisions());
+    }
+    Level end =
+        switch (exemption) {
+          case NONE -> Level.WRITES_END;
+          case CLEANUP -> makesRoom ? Level.CLEANUP_WAITS : Level.CLEANUP_ENDS;
+          case LEASE -> makesRoom && reason != null ? Level.CLEANUP_WAITS : Level.FULL;
+        };
+    if (usedBytes >= end.of(quotaBytes)) {
+      // The size may not show a compaction yet, and cleanup must not fail because of that.
+      throw refusals.refuse(new Refusals.Full(), makesRoom || exemption != Exemption.NONE);
+    }
+  }
+
+  /** Whether a compaction would free enough to be worth its cost. Any thread. */
+  boolean canMakeRoom(KeyIndexView view) {
+    KeyIndexView.Bytes bytes = view.bytes();
+    return bytes.old() > bytes.kept() / 64;
+  }
+
+  /** Whether the published store has reached a level. Any thread. */
+  boolean hasReached(Level level) {
+    return bytesInUse.getAsLong() >= level.of(quotaBytes);
+  }
+
+  /** Adds the limits and the refused owners of the published store to a report. Any thread. */
+  void report(QuotaState.Builder state) {
+    KeyIndexView view = index.view();
+    Usage since = baseline.committed();
+    state.setFair(true).setFull(hasReached(Level.WRITES_END));
+    if (since != null && hasReached(Level.NEAR)) {
+      for (KeyOwner owner : offenders(view, since, bytesInUse.getAsLong()).keySet()) {
+        state.addRefused(owner.message(owner.bytes(view).kept()));
+      }
+    }
+    limits.forEach((owner, limitBytes) -> {
+      QuotaOwner limited =
+          owner.message(owner.bytes(view).kept()).setLimitBytes(limitBytes).build();
+      state.addLimited(limited);
+      if (limited.getBytes() >= Math.min(limitBytes, refusals.refusedAtBytes(owner))) {
+        state.addRefused(limited);
+      }
+    });
+  }
+
+  /** Commands that were refused. Any thread. */
+  long refused() {
+    return refusals.count();
+  }
+}

@@ -1,0 +1,39 @@
+package dev.rowan.store.quota;
+
+/** The shares of the quota at which the fair policy acts, in ascending order. */
+enum Level {
+  /** Below it, the baseline is removed. The gap to the next level absorbs errors of measurement. */
+  RELAXED(0.6),
+
+  /** The owners' sizes are recorded as the baseline. */
+  BASELINE(0.7),
+
+  /** Offenders are refused, and revisions older than five minutes are compacted. */
+  NEAR(0.8),
+
+  /** All but the newest revisions are compacted. A single flood stops before, at 82.5 %. */
+  URGENT(0.875),
+
+  /** Cleanup waits if a compaction can make room, so that it leaves the rest to other writes. */
+  CLEANUP_WAITS(0.9),
+
+  /** Ordinary writes are refused. */
+  WRITES_END(0.95),
+
+  /** Cleanup and new etcd leases are refused. */
+  CLEANUP_ENDS(0.98),
+
+  /** Kubernetes' leases are refused. */
+  FULL(1);
+
+  private final double share;
+
+  Level(double share) {
+    this.share = share;
+  }
+
+  /** The level in bytes. Without a quota, which is negative, no level is ever reached. */
+  long of(long quotaBytes) {
+    return quotaBytes < 0 ? Long.MAX_VALUE : (long) (share * quotaBytes);
+  }
+}

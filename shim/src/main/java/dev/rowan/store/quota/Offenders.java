@@ -1,0 +1,90 @@
+package dev.rowan.store.quota;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the owners whose growth has filled the store: those that have grown, since the baseline, by
+ * more than the room that is left. Used by one thread.
+ *
+ * <pre>
+ * percent of the quota      baseline   now   growth
+ * secrets                      50       50      0     large, but not the cause
+ * pods                          8       10      2
+ * reports                      12       24     12     more than the room of 95 - 84 = 11
+ *   reports/team-a             11       23     12     explains that growth, and is the offender
+ * </pre>
+ *
+ * <p>The first flood therefore takes half of the room, and the next one half of the rest.
+ */
+final class Offenders {
+  /** Growth that is spread over more namespaces or keys is charged to the owner above them. */
+  private static final int CULPRITS_MAX = 4;
+
+  private final Map<KeyOwner, Long> growth = new HashMap<>();
+  private final Map<KeyOwner, List<KeyOwner>> children = new HashMap<>();
+  private final Map<KeyOwner, Long> found = new HashMap<>();
+  private final long roomBytes;
+
+  private Offenders(long roomBytes) {
+    this.roomBytes = roomBytes;
+  }
+
+  /**
+   * Returns the offenders, each with the bytes by which its resource has grown beyond the room.
+   *
+   * @param roomBytes in the bytes of the index
+   */
+  static Map<KeyOwner, Long> find(Usage now, Usage baseline, long roomBytes) {
+    var offenders = new Offenders(roomBytes);
+    List<KeyOwner> resources = new ArrayList<>();
+    for (KeyOwner owner : now.owners().keySet()) {
+      offenders.growth.put(owner, now.bytes(owner) - baseline.bytes(owner));
+      KeyOwner parent = owner.parent();
+      (parent == null ? resources : offenders.childrenOf(parent)).add(owner);
+    }
+    offenders.growth.put(KeyOwner.STORE, remainder(now) - remainder(baseline));
+    for (KeyOwner resource : resources) {
+      long excess = offenders.growthOf(resource) - roomBytes;
+      if (excess > 0) {
+        offenders.charge(resource, excess);
+      }
+    }
+    return offenders.found;
+  }
+
+  /** The bytes outside of the large resources. */
+  private static long remainder(Usage usage) {
+    long bytes = usage.bytes(KeyOwner.STORE);
+    for (KeyOwner owner : usage.owners().keySet()) {
+      bytes -= owner.parent() == null && !owner.equals(KeyOwner.STORE) ? usage.bytes(owner) : 0;
+    }
+    return bytes;
+  }
+
+  /** Charges an owner's growth to the few owners below it that explain it, or else to itself. */
+  private void charge(KeyOwner owner, long excess) {
+    long largest = childrenOf(owner).stream().mapToLong(this::growthOf).max().orElse(0);
+    List<KeyOwner> culprits =
+        childrenOf(owner).stream().filter(child -> 2 * growthOf(child) >= largest).toList();
+    if (culprits.size() > CULPRITS_MAX || 2 * CULPRITS_MAX * largest < growthOf(owner)) {
+      found.put(owner, excess);
+      return;
+    }
+    culprits.forEach(culprit -> charge(culprit, excess));
+    long rest = growthOf(owner) - culprits.stream().mapToLong(this::growthOf).sum();
+    if (rest > roomBytes) {
+      found.put(owner, rest - roomBytes);
+    }
+  }
+
+  private long growthOf(KeyOwner owner) {
+    return growth.getOrDefault(owner, 0L);
+  }
+
+  private List<KeyOwner> childrenOf(KeyOwner owner) {
+    return children.computeIfAbsent(owner, _ -> new ArrayList<>());
+  }
+}

@@ -1,0 +1,149 @@
+package dev.rowan.store.quota;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.proto.rowanpb.QuotaOwner;
+import dev.rowan.proto.rowanpb.QuotaState;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.index.KeyIndex;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the fastest-growing owner and the refused ones, for the metrics and the console. Safe for
+ * any thread.
+ *
+ * <p>A busy owner grows after each compaction, and shrinks at the next one. So growth counts only
+ * beyond an owner's largest size of the last ten minutes, which span two compactions.
+ */
+public final class QuotaReport {
+  /** Interval between two calls of {@link #sample}. */
+  public static final Duration PERIOD = Duration.ofSeconds(30);
+
+  private static final int SAMPLES_MAX = 22;
+
+  private final long quotaBytes;
+  private final @Nullable FairQuota fair;
+  private final KeyIndex index;
+  private final LongSupplier bytesInUse;
+  private final Clock clock;
+
+  /** Guarded by this. */
+  private final Deque<Sample> samples = new ArrayDeque<>();
+
+  private record Sample(Usage usage, long nanos) {}
+
+  /**
+   * Takes the first sample.
+   *
+   * @param fair null with another policy
+   */
+  public QuotaReport(
+      long quotaBytes,
+      @Nullable FairQuota fair,
+      KeyIndex index,
+      LongSupplier bytesInUse,
+      Clock clock) {
+    this.quotaBytes = quotaBytes;
+    this.fair = fair;
+    this.index = index;
+    this.bytesInUse = bytesInUse;
+    this.clock = clock;
+    samples.add(new Sample(Usage.of(index.view()), clock.nanoTime()));
+  }
+
+  public synchronized void sample() {
+    samples.addLast(new Sample(Usage.of(index.view()), clock.nanoTime()));
+    if (samples.size() > SAMPLES_MAX) {
+      samples.removeFirst();
+    }
+  }
+
+  /** The state with all owners. */
+  public QuotaState state() {
+    QuotaState.Builder state = QuotaState.newBuilder();
+    if (fair != null) {
+      fair.report(state);
+    }
+    addGrowth(state);
+    return state.build();
+  }
+
+  /**
+   * The state without the owners that a caller may not see.
+   *
+   * @param readable whether the caller may read all keys with a prefix
+   */
+  public QuotaState state(Predicate<ByteString> readable) {
+    QuotaState all = state();
+    Predicate<QuotaOwner> shown = owner -> readable.test(owner.getPrefix());
+    QuotaState.Builder state = all.toBuilder().clearRefused().clearLimited();
+    all.getRefusedList().stream().filter(shown).forEach(state::addRefused);
+    all.getLimitedList().stream().filter(shown).forEach(state::addLimited);
+    return (shown.test(all.getFastest()) ? state : state.clearFastest().clearBytesPerSecond())
+        .build();
+  }
+
+  /** Commands that this instance has refused. */
+  public long refused() {
+    return fair == null ? 0 : fair.refused();
+  }
+
+  private void addGrowth(QuotaState.Builder state) {
+    List<Sample> earlier = earlier();
+    Usage now = Usage.of(index.view());
+    ToLongFunction<KeyOwner> growth =
+        owner ->
+            now.bytes(owner)
+                - earlier.stream().mapToLong(each -> each.usage.bytes(owner)).max().orElse(0);
+    KeyOwner fastest = fastest(now, growth);
+    if (growth.applyAsLong(fastest) <= 0) {
+      return;
+    }
+    double seconds = Math.max(1, clock.since(earlier.getLast().nanos).toMillis() / 1000.0);
+    double rate = growth.applyAsLong(fastest) / seconds;
+    state.setFastest(fastest.message(now.bytes(fastest))).setBytesPerSecond(rate);
+    if (quotaBytes >= 0) {
+      long usedBytes = bytesInUse.getAsLong();
+      double compression = Math.max(1, (double) now.bytes(KeyOwner.STORE) / usedBytes);
+      state.setSecondsLeft(Math.max(1, (quotaBytes - usedBytes) * compression / rate));
+    }
+  }
+
+  /** The samples without the newest, which may be too recent to give a rate. */
+  private synchronized List<Sample> earlier() {
+    return List.copyOf(samples).subList(0, Math.max(1, samples.size() - 1));
+  }
+
+  /**
+   * Starts at the resource that grows most, and descends while one owner has most of the growth.
+   */
+  private static KeyOwner fastest(Usage now, ToLongFunction<KeyOwner> growth) {
+    KeyOwner found = KeyOwner.STORE;
+    while (true) {
+      KeyOwner above = found;
+      boolean top = above.equals(KeyOwner.STORE);
+      Optional<KeyOwner> next =
+          now.owners().keySet().stream()
+              .filter(owner ->
+                  !owner.equals(above)
+                      && above.equals(Objects.requireNonNullElse(owner.parent(), KeyOwner.STORE)))
+              .max(Comparator.comparingLong(growth))
+              .filter(owner ->
+                  (top ? 8 : 2) * growth.applyAsLong(owner)
+                      > Math.max(0, growth.applyAsLong(above)));
+      if (next.isEmpty()) {
+        return found;
+      }
+      found = next.get();
+    }
+  }
+}

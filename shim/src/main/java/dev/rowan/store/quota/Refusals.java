@@ -1,0 +1,113 @@
+package dev.rowan.store.quota;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.store.host.Clock;
+import dev.rowan.support.Throttle;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Words, logs and counts the refusals of the fair policy. An error names only an owner of the
+ * refused key, so it tells a client nothing about the keys of others. Safe for any thread.
+ */
+final class Refusals {
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+  private static final String REMEDY =
+      "Stop the client that writes there, and delete what isn't needed. Writes resume by themselves after the next compaction";
+
+  private static final Logger log = LoggerFactory.getLogger(FairQuota.class);
+
+  private final long quotaBytes;
+  private final Clock clock;
+  private final Throttle logged = new Throttle(LOG_INTERVAL);
+  private final AtomicLong count = new AtomicLong();
+  private final Map<KeyOwner, Last> lastOfLimits = new ConcurrentHashMap<>();
+
+  /** Why a write is refused. */
+  sealed interface Reason {}
+
+  /**
+   * The owner's growth has filled the store.
+   *
+   * @param inOldRevisions whether a compaction would end the offence
+   */
+  record Offence(KeyOwner owner, long bytes, long storeBytes, boolean inOldRevisions)
+      implements Reason {}
+
+  /** The write would exceed a limit of {@code --quota-limits}. */
+  record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
+
+  /** The store has no room for this kind of write. */
+  record Full() implements Reason {}
+
+  private record Last(long bytes, long nanos) {}
+
+  Refusals(long quotaBytes, Clock clock) {
+    this.quotaBytes = quotaBytes;
+    this.clock = clock;
+  }
+
+  /**
+   * @param temporary whether the command is tried again, because a compaction is making room
+   */
+  EtcdException refuse(Reason reason, boolean temporary) {
+    String text = text(reason);
+    if (reason instanceof OverLimit over) {
+      lastOfLimits.put(over.owner, new Last(over.bytes, clock.nanoTime()));
+    }
+    if (!temporary) {
+      count.incrementAndGet();
+      if (logged.passes()) {
+        log.atWarn().addKeyValue("reason", text).log("the quota refuses writes");
+      }
+    }
+    return EtcdError.NO_SPACE.exception().with(text, temporary);
+  }
+
+  private String text(Reason reason) {
+    return switch (reason) {
+      case Offence offence when offence.owner.equals(KeyOwner.STORE) ->
+          "%s have filled the store up to its reserve (quota %s). %s"
+              .formatted(offence.owner.text(), size(quotaBytes), REMEDY);
+      case Offence(var owner, long bytes, long storeBytes, _) ->
+          "%s has filled the store up to its reserve, and holds %d%% of it (%s with old revisions, quota %s). %s"
+              .formatted(
+                  owner.text(),
+                  Math.round(100.0 * bytes / storeBytes),
+                  size(bytes),
+                  size(quotaBytes),
+                  REMEDY);
+      case OverLimit(var owner, long bytes, long limitBytes) ->
+          "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
+              .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case Full _ ->
+          "the store is full (quota %s). Delete what isn't needed, or raise --quota-backend-bytes"
+              .formatted(size(quotaBytes));
+    };
+  }
+
+  private static String size(long bytes) {
+    int power = Math.clamp((63 - Long.numberOfLeadingZeros(bytes)) / 10, 1, 4);
+    return String.format(
+        Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, power), "KMGT".charAt(power - 1));
+  }
+
+  long count() {
+    return count.get();
+  }
+
+  /** The size at which a limit refused a write in the last minute; the greatest number if none. */
+  long refusedAtBytes(KeyOwner limited) {
+    Last last = lastOfLimits.get(limited);
+    return last == null || clock.since(last.nanos).compareTo(LOG_INTERVAL) > 0
+        ? Long.MAX_VALUE
+        : last.bytes;
+  }
+}

@@ -1,0 +1,75 @@
+package dev.rowan.telemetry.metrics;
+
+import dev.rowan.proto.rowanpb.QuotaOwner;
+import dev.rowan.proto.rowanpb.QuotaState;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The metrics that name the owners of the store's bytes. Any thread.
+ *
+ * @param shown whether a prefix may be a label; the rest count as "other"
+ */
+public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
+    implements MultiCollector {
+  @Override
+  public MetricSnapshots collect() {
+    QuotaState now = state.get();
+    List<QuotaOwner> fastest = now.hasFastest() ? List.of(now.getFastest()) : List.of();
+    return new MetricSnapshots(
+        gauge(
+            "rowan_quota_growth_bytes_per_second",
+            "Growth of the fastest-growing owner.",
+            fastest,
+            _ -> now.getBytesPerSecond()),
+        gauge(
+            "rowan_quota_seconds_left",
+            "Time until the store reaches its quota at the current growth.",
+            now.getSecondsLeft() > 0 ? fastest : List.of(),
+            _ -> now.getSecondsLeft()),
+        gauge(
+            "rowan_quota_refused_owners",
+            "Owners whose writes are refused.",
+            now.getRefusedList(),
+            _ -> 1),
+        gauge(
+            "rowan_quota_limit_bytes",
+            "Limit of a prefix.",
+            now.getLimitedList(),
+            QuotaOwner::getLimitBytes),
+        gauge(
+            "rowan_quota_limit_used_bytes",
+            "Bytes that count against the limit of a prefix.",
+            now.getLimitedList(),
+            QuotaOwner::getBytes));
+  }
+
+  private GaugeSnapshot gauge(
+      String name, String help, List<QuotaOwner> owners, ToDoubleFunction<QuotaOwner> value) {
+    Map<String, Double> values = new HashMap<>();
+    owners.forEach(owner -> values.merge(label(owner), value.applyAsDouble(owner), Double::sum));
+    GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
+    values.forEach((label, sum) ->
+        gauge.dataPoint(
+            GaugeDataPointSnapshot.builder().value(sum).labels(Labels.of("owner", label)).build()));
+    return gauge.build();
+  }
+
+  /** The metrics need no login, so a single key is shown as its directory. */
+  private String label(QuotaOwner owner) {
+    String prefix = owner.getPrefix().toStringUtf8();
+    String label = owner.getSingleKey() ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
+    return !label.isEmpty() && owner.getPrefix().isValidUtf8() && shown.test(label)
+        ? label
+        : "other";
+  }
+}

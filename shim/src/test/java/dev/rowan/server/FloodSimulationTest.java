@@ -1,0 +1,66 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
+import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Seeded histories of runaway clients, with whole servers. {@link SimulatedFloods} lists what must
+ * hold.
+ *
+ * <p>{@code -Drowan.flood.histories} sets their number.
+ */
+@Suite.Ci
+@Suite.Seeds
+class FloodSimulationTest {
+  private static final int HISTORIES = Integer.getInteger("rowan.flood.histories", 8);
+
+  /** Histories at a time. Each one waits for compactions most of its time. */
+  private static final int PARALLEL = 8;
+
+  @TempDir Path folder;
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void onlyTheFloodIsRefusedAndTheStoreRecovers() {
+    long first = Seed.get();
+    Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
+      LongStream.range(first, first + HISTORIES)
+          .forEach(seed -> threads.execute(() -> run(seed, failures)));
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  private void run(long seed, Queue<AssertionError> failures) {
+    String repeat = Seed.option(seed) + " -Drowan.flood.histories=1";
+    try (var history = new SimulatedFloods(seed, folder.resolve("" + seed), "fair")) {
+      try {
+        history.run();
+      } catch (RuntimeException | Error e) {
+        failures.add(new AssertionError(repeat + ": " + history, e));
+      }
+    } catch (Exception e) {
+      failures.add(new AssertionError(repeat, e));
+    }
+  }
+
+  @Test
+  void simulationFindsThatTheAlarmStopsTheCluster() throws Exception {
+    try (var history = new SimulatedFloods(0, folder, "alarm")) {
+      assertThatThrownBy(history::run).hasMessageContaining("database space exceeded");
+    }
+  }
+}

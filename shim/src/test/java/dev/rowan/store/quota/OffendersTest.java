@@ -1,0 +1,62 @@
+package dev.rowan.store.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sizes are in percent of the quota. Each case lists the growth of keys since the baseline. */
+final class OffendersTest {
+  private static Usage usage(Map<String, Integer> keys) {
+    Map<KeyOwner, Long> owners = new HashMap<>();
+    keys.forEach((key, bytes) -> {
+      Set<KeyOwner> all = new HashSet<>(KeyOwner.of(ByteString.copyFromUtf8(key)));
+      all.add(KeyOwner.STORE);
+      // A key that ends with * stands for many small ones.
+      all.removeIf(owner -> owner.prefix().toStringUtf8().contains("*"));
+      all.forEach(owner -> owners.merge(owner, (long) bytes, Long::sum));
+    });
+    return new Usage(owners);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /r/a/*=11                                      |
+          /r/a/*=13                                      | /r/a/
+          /r/a/*=13 /r/b/*=3 /p/a/*=5                    | /r/a/
+          /r/a/*=7 /r/b/*=6                              | /r/a/ /r/b/
+          /r/a/*=3 /r/b/*=3 /r/c/*=3 /r/d/*=3 /r/e/*=3   | /r/
+          /r/*/*=13                                      | /r/
+          /r/*/*=13 /r/a/*=13                            | /r/ /r/a/
+          /r/a/hot=13 /r/a/*=2                           | /r/a/hot
+          /r/a/*=13 /p/a/*=13                            | /p/a/ /r/a/
+          /r/a/*=13 /old/a/*=-20                         | /r/a/
+          hot=13                                         | hot
+          *=13                                           | keys outside of the larger resources
+          """)
+  void growthBeyondTheRoomIsChargedToTheNarrowestOwnersThatExplainIt(
+      String growth, @Nullable String expected) {
+    Map<String, Integer> before = Map.of("/old/a/*", 50, "/p/a/*", 10);
+    Map<String, Integer> now = new HashMap<>(before);
+    for (String each : growth.split(" +", -1)) {
+      String[] parts = each.split("=", -1);
+      now.merge(parts[0], Integer.parseInt(parts[1]), Integer::sum);
+    }
+
+    Map<KeyOwner, Long> found = Offenders.find(usage(now), usage(before), 12);
+
+    assertThat(
+            found.keySet().stream().map(KeyOwner::text).sorted().collect(Collectors.joining(" ")))
+        .isEqualTo(expected == null ? "" : expected);
+  }
+}

@@ -1,0 +1,65 @@
+package dev.rowan.store.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.dialects.RowId;
+import dev.rowan.proto.rowanpb.QuotaState;
+import dev.rowan.store.index.KeyIndex;
+import java.nio.charset.StandardCharsets;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.assertj.core.data.Percentage;
+import org.junit.jupiter.api.Test;
+
+final class QuotaReportTest {
+  private static final int MB = 1_000_000;
+
+  private final KeyIndex index = new KeyIndex();
+  private long revision = 1;
+  private long nanos;
+  private final QuotaReport report =
+      new QuotaReport(1_000 * MB, null, index, () -> index.view().bytes().kept(), () -> nanos);
+
+  private void put(String key, int valueBytes) {
+    index.put(key.getBytes(StandardCharsets.UTF_8), RowId.first(++revision), 0, valueBytes);
+    index.publish(revision, -1, revision);
+  }
+
+  /** A pod is rewritten all the time, and compacted every five minutes. */
+  private void run(int periods, IntConsumer other) {
+    byte[] pod = "/registry/pods/default/web".getBytes(StandardCharsets.UTF_8);
+    for (int period = 0; period < periods; period++) {
+      if (period % 10 == 0) {
+        index.forget(pod, revision);
+      }
+      put("/registry/pods/default/web", 20 * MB);
+      other.accept(period);
+      nanos += QuotaReport.PERIOD.toNanos();
+      report.sample();
+    }
+  }
+
+  @Test
+  void riseBetweenTwoCompactionsIsNoGrowth() {
+    run(38, _ -> {});
+
+    assertThat(report.state().hasFastest()).isFalse();
+  }
+
+  @Test
+  void namespaceThatGrowsMoreSlowlyThanThePodsChurnIsNamed() {
+    run(
+        40,
+        period ->
+            IntStream.range(0, 10)
+                .forEach(i -> put("/registry/events/shop/" + period + "-" + i, MB)));
+
+    QuotaState state = report.state();
+
+    assertThat(state.getFastest().getPrefix().toStringUtf8()).isEqualTo("/registry/events/shop/");
+    assertThat(state.getBytesPerSecond()).isCloseTo(10.0 * MB / 30, Percentage.withPercentage(1));
+    assertThat(state.getSecondsLeft())
+        .isCloseTo((1_000 - 400 - 220) * 3, Percentage.withPercentage(1));
+    assertThat(report.state(_ -> false).hasFastest()).isFalse();
+  }
+}
