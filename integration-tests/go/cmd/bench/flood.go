@@ -19,7 +19,7 @@ import (
 var flooding = flag.Bool("flood", false, "measure a cluster's writes while one client floods the store instead")
 
 const (
-	floodQuota, floodValue, floodClients = 256 << 20, 100_000, 16
+	floodQuota, floodValue, floodClients = 128 << 20, 100_000, 32
 	floodPrefix                          = "/registry/example.com/reports/"
 )
 
@@ -83,7 +83,7 @@ func openForFlood(s subject) (*cluster, func(), error) {
 }
 
 func (f flood) measure(s subject) (string, error) {
-	times := unlessQuick(floodTimes{20 * time.Second, 45 * time.Second, 25 * time.Second, 10 * time.Second},
+	times := unlessQuick(floodTimes{15 * time.Second, 40 * time.Second, 25 * time.Second, 10 * time.Second},
 		floodTimes{time.Second, 2 * time.Second, 3 * time.Second, time.Second})
 	c, discard, err := openForFlood(s)
 	if err != nil {
@@ -138,7 +138,7 @@ func (f flood) offer(ctx context.Context, clients []*clientv3.Client, within tim
 	var all sync.WaitGroup
 	for id := range floodClients {
 		all.Go(func() {
-			for n := next.Add(1); n <= puts && ctx.Err() == nil; n = next.Add(1) {
+			for n := next.Add(1); n <= puts && time.Since(began) < within+time.Second; n = next.Add(1) {
 				time.Sleep(time.Until(began.Add(within * time.Duration(n) / time.Duration(puts))))
 				_, _ = clients[id%len(clients)].Put(ctx, f.key(n), string(value))
 				sent.Add(floodValue)

@@ -29,12 +29,12 @@ import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.maintenance.ChargedSize;
 import dev.rowan.store.maintenance.CompactionHashes;
 import dev.rowan.store.maintenance.Defragmenter;
 import dev.rowan.store.maintenance.HashCalls;
 import dev.rowan.store.maintenance.LongTasks;
 import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.maintenance.SizeRefresh;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
@@ -108,7 +108,7 @@ final class StoreParts {
   final Cluster cluster;
   private final CompactionHashes compactionHashes;
   private final Pace pace;
-  private final ChargedSize charged;
+  private final SizeRefresh sizeRefresh;
 
   /** Null unless the quota policy is fair. */
   private final @Nullable EarlyCompaction earlyCompaction;
@@ -146,7 +146,7 @@ final class StoreParts {
             ? instances.bind(rewindable, config, host)
             : null;
     state = read(log, config, host);
-    size = new StoreSize(log);
+    size = new StoreSize(log, config.quotaPolicy().fair() ? state::rowBytes : null);
     KeyIndex index = state.index();
     Duration timeout = config.requestTimeout();
     threads = new Threads(host);
@@ -155,7 +155,7 @@ final class StoreParts {
             state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
     Identity identity = role.identity();
     StoreConfig.QuotaPolicy policy = config.quotaPolicy();
-    charged = new ChargedSize(log, state, size, threads);
+    sizeRefresh = new SizeRefresh(log, size, threads);
     FairQuota fair =
         policy.fair()
             ? new FairQuota(
@@ -163,17 +163,11 @@ final class StoreParts {
                 policy.limits(),
                 index,
                 state.meta().baseline(),
-                charged::bytes,
+                size::bytesInUse,
                 host.clock())
             : null;
     sequencer = new Sequencer(log, state, failover, fair, identity, timeout, host);
-    quotaReport =
-        new QuotaReport(
-            config.quota(),
-            fair,
-            index,
-            fair == null ? size::bytesInUse : charged::bytes,
-            host.clock());
+    quotaReport = new QuotaReport(config.quota(), fair, index, size::bytesInUse, host.clock());
     earlyCompaction =
         fair == null
             ? null
@@ -360,7 +354,7 @@ final class StoreParts {
 
   private void pruneAndMeasure(Runnable then) {
     pruner.whenPruned(() -> {
-      charged.pruned();
+      sizeRefresh.start();
       then.run();
     });
   }

@@ -9,6 +9,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
@@ -212,6 +213,11 @@ public final class StoreState {
   /** Leases that have not ended. Other threads may see the number of a moment ago. */
   public int leases() {
     return meta.leases().size();
+  }
+
+  /** The bytes of the rows of all kept revisions and of the leases. Any thread. */
+  public long rowBytes() {
+    return index.view().bytes().kept() + (long) leases() * KeyEntry.ROW_BYTES;
   }
 
   /** The alarms; for reading what is durable. */

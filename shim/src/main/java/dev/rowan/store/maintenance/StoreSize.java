@@ -9,6 +9,8 @@ import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,22 +30,43 @@ public final class StoreSize {
 
   private final LogUpkeep revisionLog;
   private final AtomicLong bytesSince = new AtomicLong();
+  private final @Nullable LongSupplier rowBytes;
   private volatile LogSize measured;
   private volatile long measuredNanos = System.nanoTime();
 
-  public StoreSize(LogUpkeep revisionLog) throws LogException {
+  /**
+   * Measures the size for the first time.
+   *
+   * @param rowBytes the bytes of the rows in memory, which correct a database server's lagging
+   *     estimate. The fair quota policy needs that; null for the database's figure alone
+   */
+  public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes) throws LogException {
     this.revisionLog = revisionLog;
+    this.rowBytes = rowBytes;
     this.measured = revisionLog.size();
   }
 
   /** As last measured. */
   public LogSize measured() {
-    return measured;
+    LogSize last = measured;
+    long inUse = corrected(last.bytesInUse());
+    return new LogSize(Math.max(last.bytes(), inUse), inUse);
   }
 
   /** The measured bytes in use plus the commits since. */
   public long bytesInUse() {
-    return measured.bytesInUse() + bytesSince.get();
+    return corrected(measured.bytesInUse() + bytesSince.get());
+  }
+
+  private long corrected(long bytesInUse) {
+    if (rowBytes == null) {
+      return bytesInUse;
+    }
+    return switch (revisionLog.sizing()) {
+      case EXACT -> bytesInUse;
+      case ESTIMATED -> Math.max(1, rowBytes.getAsLong());
+      case COMPRESSED -> Math.clamp(rowBytes.getAsLong(), 1, bytesInUse);
+    };
   }
 
   /** Adds the bytes of a commit. */
@@ -76,12 +99,12 @@ public final class StoreSize {
   public void register(Registrar register) {
     register.gauge(
         "Size of the database in bytes.",
-        () -> measured.bytes(),
+        () -> measured().bytes(),
         "rowan_db_size_bytes",
         "etcd_mvcc_db_total_size_in_bytes");
     register.gauge(
         "Size of the database in bytes, without space that is free for reuse.",
-        () -> measured.bytesInUse(),
+        () -> measured().bytesInUse(),
         "rowan_db_size_in_use_bytes",
         "etcd_mvcc_db_total_size_in_use_in_bytes");
   }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 record KeyOwner(ByteString prefix, boolean singleKey) {
   static final KeyOwner STORE = new KeyOwner(ByteString.EMPTY, false);
 
+  private static final ByteString DIRECTORY = ByteString.copyFromUtf8("a/");
+
   /** Bytes of a prefix in a message. gRPC limits the size of a status. */
   private static final int SHOWN_BYTES_MAX = 300;
 
@@ -25,9 +27,12 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     int namespace = ResourceName.partLength(key, resource);
     var widest = new KeyOwner(key.substring(0, resource), false);
     var single = new KeyOwner(key, true);
-    return namespace == resource
-        ? List.of(widest, single)
-        : List.of(widest, new KeyOwner(key.substring(0, namespace), false), single);
+    if (namespace > resource) {
+      return List.of(widest, new KeyOwner(key.substring(0, namespace), false), single);
+    }
+    // A key such as /registry/health has a prefix that contains other resources.
+    boolean containsOthers = ResourceName.length(widest.prefix.concat(DIRECTORY)) > resource;
+    return List.of(containsOthers ? STORE : widest, single);
   }
 
   /** The next wider owner; null for a resource and for the store. */

@@ -26,7 +26,7 @@ class CompactionHashesTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    StoreSize size = new StoreSize(store.log);
+    StoreSize size = new StoreSize(store.log, null);
     hashes =
         new CompactionHashes(
             store.log,

@@ -34,7 +34,7 @@ class DefragmenterTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    size = new StoreSize(store.log);
+    size = new StoreSize(store.log, null);
     defragmenter =
         new Defragmenter(
             () -> {

@@ -32,7 +32,7 @@ class QuotaTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    size = new StoreSize(store.log);
+    size = new StoreSize(store.log, null);
     store.listen((view, changes) -> size.committed(changes));
   }
 

@@ -41,6 +41,8 @@ final class OffendersTest {
           /r/a/hot=13 /r/a/*=2                           | /r/a/hot
           /r/a/*=13 /p/a/*=13                            | /p/a/ /r/a/
           /r/a/*=13 /old/a/*=-20                         | /r/a/
+          /registry/hot=13                               | /registry/hot
+          /registry/*=13                                 | keys outside of the larger resources
           hot=13                                         | hot
           *=13                                           | keys outside of the larger resources
           """)
