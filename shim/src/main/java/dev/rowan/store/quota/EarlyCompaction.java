@@ -92,7 +92,13 @@ public final class EarlyCompaction {
     if (view.compactRevision() != prunedTo) {
       prunedTo = view.compactRevision();
       busy = true;
-      prune.accept(() -> busy = false);
+      boolean urgent = quota.hasReached(Level.URGENT);
+      prune.accept(() -> {
+        if (urgent) {
+          quota.prunedUrgently();
+        }
+        busy = false;
+      });
     } else if (leads && quota.canMakeRoom(view)) {
       long revision = dueRevision();
       if (revision > view.compactRevision()) {

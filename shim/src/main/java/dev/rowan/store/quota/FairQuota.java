@@ -9,6 +9,7 @@ import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -35,17 +36,33 @@ public final class FairQuota {
   /** The offenders are determined again when this part of the quota was written or freed. */
   private static final int RESOLUTION = 512;
 
+  /**
+   * A store that shrinks to this part of its baseline gets a new one, so that no credit remains.
+   */
+  private static final double SHRUNK = 0.97;
+
+  /** An owner whose old revisions need urgent compactions more often than this is a flood. */
+  private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
+
+  /** A key with more revisions is taken for that of a loop. A pod gets about ten in its life. */
+  private static final int CHURN_REVISIONS_MAX = 16;
+
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
   private final KeyIndex index;
   private final Baseline baseline;
   private final LongSupplier bytesInUse;
   private final Refusals refusals;
+  private final Clock clock;
+
+  /** When the pruning of the last urgent compaction ended. */
+  private volatile long urgentNanos;
 
   /** Null if the offenders must be determined again. */
   private @Nullable Verdict verdict;
 
   private long admittedBytes;
+  private long compactRevision;
 
   /** The batch that a command is applied to. */
   public interface Batch {
@@ -77,7 +94,10 @@ public final class FairQuota {
     this.quotaBytes = quotaBytes;
     limits.forEach((prefix, bytes) -> this.limits.put(new KeyOwner(prefix, false), bytes));
     this.index = index;
+    this.compactRevision = index.view().compactRevision();
     this.baseline = baseline;
+    this.clock = clock;
+    this.urgentNanos = clock.nanoTime() - URGENT_INTERVAL.toNanos();
     this.bytesInUse = bytesInUse;
     this.refusals = new Refusals(quotaBytes, clock);
   }
@@ -141,19 +161,19 @@ public final class FairQuota {
     return bytesInUse.getAsLong() + pending.bytes().kept() - index.view().bytes().kept();
   }
 
-  /**
-   * Records or removes the baseline. A store that is beyond the baseline's level already, as after
-   * an import, is treated as if its owners had grown in proportion.
-   */
+  /** Records, renews or removes the baseline. */
   private void moveBaseline(long usedBytes, Batch batch) {
-    long level = Level.BASELINE.of(quotaBytes);
-    if (baseline.current() == null
-        ? usedBytes >= level
-        : usedBytes < Level.RELAXED.of(quotaBytes)) {
-      ByteString blob =
-          usedBytes < level
-              ? null
-              : Usage.of(batch.view()).times((double) level / usedBytes).encode();
+    KeyIndexView view = batch.view();
+    boolean compacted = view.compactRevision() != compactRevision;
+    compactRevision = view.compactRevision();
+    Usage since = baseline.current();
+    boolean moves =
+        since == null
+            ? usedBytes >= Level.BASELINE.of(quotaBytes)
+            : usedBytes < (compacted ? Level.BASELINE_STAYS : Level.RELAXED).of(quotaBytes)
+                || view.bytes().kept() < SHRUNK * since.bytes(KeyOwner.STORE);
+    if (moves) {
+      ByteString blob = usedBytes < Level.BASELINE.of(quotaBytes) ? null : Usage.of(view).encode();
       baseline.set(blob);
       batch.setMeta(Baseline.BUCKET, Baseline.ID, blob);
     }
@@ -220,7 +240,11 @@ public final class FairQuota {
     // PostgreSQL compresses large values. A ratio below 1 only means that the size is outdated.
     double compression = Math.max(1, (double) view.bytes().kept() / usedBytes);
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
-    return Offenders.find(Usage.of(view), since, (long) (roomBytes * compression));
+    return Offenders.find(
+        Usage.of(view),
+        since,
+        (long) (roomBytes * compression),
+        usedBytes >= Level.CROWDED.of(quotaBytes));
   }
 
   /**
@@ -238,21 +262,36 @@ public final class FairQuota {
       throws LogException {
     Exemption exemption = Exemption.of(put, before, batch);
     boolean makesRoom = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
-    if (reason != null && (exemption == Exemption.NONE || before == null)) {
-      throw refusals.refuse(
-          reason,
-          makesRoom && reason instanceof Refusals.Offence offence && offence.inOldRevisions());
+    boolean compactable = reason instanceof Refusals.Offence offence && offence.inOldRevisions();
+    if (reason != null
+        && (exemption == Exemption.NONE || before == null)
+        && !(compactable && isChurn(before))) {
+      throw refusals.refuse(reason, makesRoom && compactable);
     }
     Level end =
         switch (exemption) {
-          case NONE -> Level.WRITES_END;
-          case CLEANUP -> makesRoom ? Level.CLEANUP_WAITS : Level.CLEANUP_ENDS;
-          case LEASE -> makesRoom && reason != null ? Level.CLEANUP_WAITS : Level.FULL;
+          case NONE -> makesRoom && reason != null ? Level.CROWDED : Level.WRITES_END;
+          case CLEANUP -> makesRoom ? Level.CROWDED : Level.CLEANUP_ENDS;
+          case LEASE -> makesRoom && reason != null ? Level.CROWDED : Level.FULL;
         };
     if (usedBytes >= end.of(quotaBytes)) {
       // The size may not show a compaction yet, and cleanup must not fail because of that.
       throw refusals.refuse(new Refusals.Full(), makesRoom || exemption != Exemption.NONE);
     }
+  }
+
+  /**
+   * Whether a write may be ordinary churn, like that of pods in a store that a slow leak has
+   * filled. It passes, and an urgent compaction then frees its owner's old revisions.
+   */
+  private boolean isChurn(@Nullable KeyEntry before) {
+    return (before == null || before.changesKept() <= CHURN_REVISIONS_MAX)
+        && clock.since(urgentNanos).compareTo(URGENT_INTERVAL) >= 0;
+  }
+
+  /** Notes that an urgent compaction has been pruned. Any thread. */
+  void prunedUrgently() {
+    urgentNanos = clock.nanoTime();
   }
 
   /** Whether a compaction would free enough to be worth its cost. Any thread. */

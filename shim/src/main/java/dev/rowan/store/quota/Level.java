@@ -3,19 +3,27 @@ package dev.rowan.store.quota;
 /** The shares of the quota at which the fair policy acts, in ascending order. */
 enum Level {
   /** Below it, the baseline is removed. The gap to the next level absorbs errors of measurement. */
-  RELAXED(0.6),
+  RELAXED(0.68),
 
   /** The owners' sizes are recorded as the baseline. */
   BASELINE(0.7),
 
+  /**
+   * Below it, each compaction renews the baseline, so that a slow shift is not taken for a flood.
+   */
+  BASELINE_STAYS(0.75),
+
   /** Offenders are refused, and revisions older than five minutes are compacted. */
   NEAR(0.8),
 
-  /** All but the newest revisions are compacted. A single flood stops before, at 82.5 %. */
+  /** All but the newest revisions are compacted. A single flood stops before, at 82 to 85 %. */
   URGENT(0.875),
 
-  /** Cleanup waits if a compaction can make room, so that it leaves the rest to other writes. */
-  CLEANUP_WAITS(0.9),
+  /**
+   * Many resources that grow together are refused. Cleanup waits if a compaction can make room, so
+   * that it leaves the rest to other writes.
+   */
+  CROWDED(0.9),
 
   /** Ordinary writes are refused. */
   WRITES_END(0.95),

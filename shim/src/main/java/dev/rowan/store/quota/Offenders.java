@@ -1,6 +1,7 @@
 package dev.rowan.store.quota;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,9 @@ final class Offenders {
    * Returns the offenders, each with the bytes by which its resource has grown beyond the room.
    *
    * @param roomBytes in the bytes of the index
+   * @param crowded whether resources are also charged for what they have grown together
    */
-  static Map<KeyOwner, Long> find(Usage now, Usage baseline, long roomBytes) {
+  static Map<KeyOwner, Long> find(Usage now, Usage baseline, long roomBytes, boolean crowded) {
     var offenders = new Offenders(roomBytes);
     List<KeyOwner> resources = new ArrayList<>();
     for (KeyOwner owner : now.owners().keySet()) {
@@ -52,7 +54,34 @@ final class Offenders {
         offenders.charge(resource, excess);
       }
     }
+    if (crowded) {
+      offenders.chargeTogether(resources);
+    }
     return offenders.found;
+  }
+
+  /**
+   * If the other resources together have grown by more than the room, charges those with at least
+   * half of the typical growth: that of the resource that holds the middle one of the new bytes.
+   */
+  private void chargeTogether(List<KeyOwner> resources) {
+    List<KeyOwner> growing =
+        resources.stream()
+            .filter(resource -> growthOf(resource) > 0 && growthOf(resource) <= roomBytes)
+            .sorted(Comparator.comparingLong(this::growthOf))
+            .toList();
+    long total = growing.stream().mapToLong(this::growthOf).sum();
+    long typical = 0;
+    long sum = 0;
+    for (int i = 0; 2 * sum < total; i++) {
+      typical = growthOf(growing.get(i));
+      sum += typical;
+    }
+    for (KeyOwner resource : growing) {
+      if (total > roomBytes && 2 * growthOf(resource) >= typical) {
+        charge(resource, growthOf(resource));
+      }
+    }
   }
 
   /** The bytes outside of the large resources. */

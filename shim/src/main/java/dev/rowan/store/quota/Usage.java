@@ -40,12 +40,6 @@ record Usage(Map<KeyOwner, Long> owners) {
     return owners.getOrDefault(owner, 0L);
   }
 
-  Usage times(double factor) {
-    Map<KeyOwner, Long> scaled = new HashMap<>(owners);
-    scaled.replaceAll((_, bytes) -> (long) (bytes * factor));
-    return new Usage(Map.copyOf(scaled));
-  }
-
   ByteString encode() {
     QuotaBaseline.Builder message = QuotaBaseline.newBuilder();
     owners.forEach((owner, bytes) -> message.addOwners(owner.message(bytes)));

@@ -106,7 +106,7 @@ final class KeyModel {
     for (byte[] key : keys(from, to)) {
       long newest = 0;
       for (Row row : rows(key)) {
-        newest = KeyEntry.ROW_BYTES + key.length + row.valueBytes();
+        newest = (long) KeyEntry.ROW_BYTES + key.length + row.valueBytes();
         kept += newest;
       }
       live += live(key) ? newest : 0;

@@ -8,7 +8,9 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -55,10 +57,24 @@ final class OffendersTest {
       now.merge(parts[0], Integer.parseInt(parts[1]), Integer::sum);
     }
 
-    Map<KeyOwner, Long> found = Offenders.find(usage(now), usage(before), 12);
+    Map<KeyOwner, Long> found = Offenders.find(usage(now), usage(before), 12, false);
 
     assertThat(
             found.keySet().stream().map(KeyOwner::text).sorted().collect(Collectors.joining(" ")))
         .isEqualTo(expected == null ? "" : expected);
+  }
+
+  @Test
+  void crowdedStoreRefusesResourcesThatGrowTogetherButNotThoseThatBarelyGrow() {
+    Map<String, Integer> before = Map.of("/pods/a/*", 700);
+    Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 702));
+    IntStream.range(0, 40).forEach(kind -> now.put("/" + kind + "/a/*", 5));
+
+    assertThat(Offenders.find(usage(now), usage(before), 50, false)).isEmpty();
+    assertThat(
+            Offenders.find(usage(now), usage(before), 50, true).keySet().stream()
+                .map(KeyOwner::text))
+        .hasSize(40)
+        .doesNotContain("/pods/", "/pods/a/");
   }
 }

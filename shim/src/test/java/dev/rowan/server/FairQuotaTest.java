@@ -1,0 +1,189 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.store.StoreInternals;
+import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.request.Credentials;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The fair policy's queue, baseline and early compaction. See also {@link FloodSimulationTest}. */
+final class FairQuotaTest {
+  private static final String REPORT = "/registry/example.com/reports/team-a/r";
+  private static final String LEASE = "/registry/leases/kube-node-lease/node";
+  private static final String PODS = "/registry/pods/default/";
+  private static final String SECRETS = "/registry/secrets/default/";
+  private static final int QUOTA_BYTES = 8 << 20;
+  private static final String QUOTA = "--quota-backend-bytes=" + QUOTA_BYTES;
+  private static final String LARGE = "x".repeat(100_000);
+
+  @TempDir Path folder;
+
+  /** How far the server's clock is ahead. */
+  private final AtomicLong nanos = new AtomicLong();
+
+  private LocalServer start(String... flags) throws Exception {
+    List<String> all = new ArrayList<>(List.of("--data-dir=" + folder, "--unsafe-no-fsync"));
+    all.addAll(List.of(flags));
+    Host host = Host.of(new MemoryBudget(8 << 20, 2 << 20, 8 << 20, 1 << 20), _ -> {});
+    return LocalServer.single(all, host.withClock(() -> System.nanoTime() + nanos.get()));
+  }
+
+  /** Returns the revision of the put. */
+  private static CompletableFuture<Long> put(LocalServer server, String key, String value) {
+    var revision = new CompletableFuture<Long>();
+    server
+        .store()
+        .put(
+            SmallStore.request(key, value).build(),
+            Credentials.SERVER,
+            Replies.of(
+                response -> revision.complete(response.getHeader().getRevision()),
+                revision::completeExceptionally));
+    return revision;
+  }
+
+  /** Sends a flood and then a lease, while the sequencer is busy. The lease is the last result. */
+  private static List<CompletableFuture<Long>> floodQueue(LocalServer server) {
+    var blocked = new CompletableFuture<Boolean>();
+    var released = new CompletableFuture<Boolean>();
+    var _ =
+        StoreInternals.sequencer(server.store())
+            .runBetweenBatches(() -> blocked.complete(true) && released.join());
+    var _ = blocked.join();
+    List<CompletableFuture<Long>> puts = new ArrayList<>();
+    for (String value : List.of(LARGE, "x".repeat(500))) {
+      do {
+        puts.add(put(server, REPORT, value));
+      } while (!puts.getLast().isDone());
+    }
+    puts.add(put(server, LEASE, "x".repeat(600)));
+    released.complete(true);
+    return puts;
+  }
+
+  @Test
+  void leaseOvertakesAFloodThatHasFilledTheQueue() throws Exception {
+    try (LocalServer server = start("--quota-policy=fair")) {
+      List<CompletableFuture<Long>> puts = floodQueue(server);
+
+      assertThat(puts.removeLast().join()).isEqualTo(2);
+      puts.removeIf(CompletableFuture::isCompletedExceptionally);
+      assertThat(puts.stream().map(CompletableFuture::join).toList())
+          .isSorted()
+          .hasSizeGreaterThan(20);
+    }
+  }
+
+  @Test
+  void withTheAlarmPolicyAFullQueueRejectsWhateverComesNext() throws Exception {
+    try (LocalServer server = start()) {
+      assertThatThrownBy(floodQueue(server).getLast()::join)
+          .hasMessageContaining("too many requests");
+    }
+  }
+
+  @Test
+  void loopIsAdmittedAgainAfterFiveMinutesAlthoughNoClientCompacts() throws Exception {
+    try (LocalServer server = start("--quota-policy=fair", QUOTA)) {
+      assertThatThrownBy(
+              () -> IntStream.range(0, 100).forEach(_ -> put(server, REPORT, LARGE).join()))
+          .hasMessageContaining(REPORT + " has filled the store");
+      assertThat(server.store().view().compactRevision()).isNegative();
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(() -> {
+            nanos.addAndGet(Duration.ofSeconds(30).toNanos());
+            return put(server, REPORT, LARGE).join() > 0;
+          });
+
+      assertThat(server.store().view().compactRevision()).isPositive();
+      assertThat(Duration.ofNanos(nanos.get())).isGreaterThan(Duration.ofMinutes(4));
+    }
+  }
+
+  private static void fill(LocalServer server, String prefix, double share) {
+    for (int i = 0; server.store().bytesInUse() < share * QUOTA_BYTES; i++) {
+      var _ = put(server, prefix + i, "x".repeat(20_000)).join();
+    }
+  }
+
+  private static void assertOnlyTheFloodIsRefused(LocalServer server) {
+    assertThatThrownBy(() -> fill(server, REPORT + "-new", 1))
+        .hasMessageContaining("/team-a/ has filled the store");
+    assertThat(put(server, PODS + "new", "x").join()).isPositive();
+  }
+
+  @Test
+  void largestOwnerIsNotRefusedWhenThePolicyIsTurnedOnDuringAFlood() throws Exception {
+    try (LocalServer server = start(QUOTA)) {
+      fill(server, PODS, 0.54);
+      fill(server, REPORT, 0.87);
+    }
+
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
+      assertOnlyTheFloodIsRefused(server);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0.64, 0.73})
+  void ownerThatHasGrownInPlaceOfAnotherIsNotBlamedForALaterFlood(double share) throws Exception {
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel());
+      fill(server, SECRETS, 0.72);
+      for (int i = 0; i < 90; i++) {
+        var _ = kv.deleteRange(SmallStore.deletion(SECRETS + i));
+        if (i >= (0.72 - share) * QUOTA_BYTES / 20_000) {
+          var _ = put(server, PODS + i, "x".repeat(20_000)).join();
+        }
+        long revision = server.store().view().revision();
+        var _ =
+            kv.compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+        await()
+            .pollDelay(Duration.ZERO)
+            .pollInterval(Duration.ofMillis(10))
+            .until(() -> server.store().bytesInUse() < 0.745 * QUOTA_BYTES);
+      }
+
+      assertOnlyTheFloodIsRefused(server);
+    }
+  }
+
+  @Test
+  void churnOfManyKeysIsCompactedAwayUnlessThatIsNeededTwiceInAMinute() throws Exception {
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
+      fill(server, SECRETS, 0.4);
+      fill(server, PODS, 0.6);
+
+      assertThatThrownBy(() ->
+              IntStream.range(0, 2_000)
+                  .forEach(i -> put(server, PODS + i % 70, "x".repeat(20_000)).join()))
+          .hasMessageContaining(PODS + " has filled the store");
+      assertThat(server.store().view().compactRevision()).isPositive();
+
+      nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+      assertThat(put(server, PODS + 0, "x".repeat(20_000)).join()).isPositive();
+    }
+  }
+}
