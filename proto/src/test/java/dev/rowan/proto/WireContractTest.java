@@ -37,7 +37,7 @@ class WireContractTest {
 
   /** What etcd doesn't have. */
   private static final Set<String> OWN =
-      Set.of("archive.proto", "follow.proto", "history.proto", "quorum.proto");
+      Set.of("archive.proto", "follow.proto", "history.proto", "quorum.proto", "quota.proto");
 
   private static final List<FileDescriptor> FILES =
       List.of(

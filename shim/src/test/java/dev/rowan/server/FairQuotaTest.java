@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.store.StoreInternals;
@@ -145,6 +146,7 @@ final class FairQuotaTest {
     }
   }
 
+  @Suite.Ci
   @ParameterizedTest
   @ValueSource(doubles = {0.64, 0.73})
   void ownerThatHasGrownInPlaceOfAnotherIsNotBlamedForALaterFlood(double share) throws Exception {

@@ -125,7 +125,7 @@ final class QuotaLimitsTest {
     put(KEY, object(""));
     var _ = putsUntilRefused("/a/filler", "x".repeat(100));
 
-    assertThat(putsUntilRefused("/a/secrets/default/s", encrypted)).isEqualTo(4);
+    assertThat(putsUntilRefused("/a/secrets/default/s", encrypted)).isEqualTo(16);
     assertThat(putsUntilRefused(KEY, object(TERMINATING))).isEqualTo(16);
     assertThat(putsUntilRefused(lease, "x".repeat(400))).isEqualTo(1_000);
     assertThat(putsUntilRefused(lease + "-new", "x".repeat(400))).isZero();

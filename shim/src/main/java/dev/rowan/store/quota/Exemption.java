@@ -22,6 +22,9 @@ enum Exemption {
   /** The put writes a small Kubernetes lease. */
   LEASE;
 
+  /** A key with more revisions is taken for that of a loop. A pod gets about ten in its life. */
+  static final int REVISIONS_MAX = 16;
+
   /** Leases have a few hundred bytes. */
   private static final int LEASE_BYTES_MAX = 4096;
 
@@ -31,12 +34,8 @@ enum Exemption {
   /** A terminating object gets new conditions and finalizers, each with its managed fields. */
   private static final int TERMINATING_GROWTH_BYTES_MAX = 4096;
 
-  private static final int TERMINATING_REVISIONS_MAX = 16;
-
   /** An encrypted object is recognised only by its size. A deletion timestamp adds 90 bytes. */
   private static final int ENCRYPTED_GROWTH_BYTES_MAX = 256;
-
-  private static final int ENCRYPTED_REVISIONS_MAX = 4;
 
   /** The resources of leases, below any {@code --etcd-prefix}. */
   private static final Pattern LEASES = Pattern.compile("/(|master|peerserver)leases/");
@@ -68,12 +67,10 @@ enum Exemption {
       return false;
     }
     if (object.encryption() != null) {
-      return growth <= ENCRYPTED_GROWTH_BYTES_MAX
-          && before.changesKept() <= ENCRYPTED_REVISIONS_MAX;
+      return growth <= ENCRYPTED_GROWTH_BYTES_MAX && before.changesKept() <= REVISIONS_MAX;
     }
     return object.isTerminating()
-        && (before.changesKept() <= TERMINATING_REVISIONS_MAX
-            || !isTerminating(batch.value(before)));
+        && (before.changesKept() <= REVISIONS_MAX || !isTerminating(batch.value(before)));
   }
 
   private static boolean isTerminating(ByteString value) {

@@ -44,9 +44,6 @@ public final class FairQuota {
   /** An owner whose old revisions need urgent compactions more often than this is a flood. */
   private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
 
-  /** A key with more revisions is taken for that of a loop. A pod gets about ten in its life. */
-  private static final int CHURN_REVISIONS_MAX = 16;
-
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
   private final KeyIndex index;
@@ -173,7 +170,8 @@ public final class FairQuota {
             : usedBytes < (compacted ? Level.BASELINE_STAYS : Level.RELAXED).of(quotaBytes)
                 || view.bytes().kept() < SHRUNK * since.bytes(KeyOwner.STORE);
     if (moves) {
-      ByteString blob = usedBytes < Level.BASELINE.of(quotaBytes) ? null : Usage.of(view).encode();
+      ByteString blob =
+          usedBytes < Level.BASELINE.of(quotaBytes) ? null : Usage.of(view, usedBytes).encode();
       baseline.set(blob);
       batch.setMeta(Baseline.BUCKET, Baseline.ID, blob);
     }
@@ -237,13 +235,12 @@ public final class FairQuota {
   }
 
   private Map<KeyOwner, Long> offenders(KeyIndexView view, Usage since, long usedBytes) {
-    // PostgreSQL compresses large values. A ratio below 1 only means that the size is outdated.
-    double compression = Math.max(1, (double) view.bytes().kept() / usedBytes);
+    Usage now = Usage.of(view, usedBytes);
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
     return Offenders.find(
-        Usage.of(view),
+        now,
         since,
-        (long) (roomBytes * compression),
+        (long) (roomBytes * now.compressionSince(since)),
         usedBytes >= Level.CROWDED.of(quotaBytes));
   }
 
@@ -285,7 +282,7 @@ public final class FairQuota {
    * filled. It passes, and an urgent compaction then frees its owner's old revisions.
    */
   private boolean isChurn(@Nullable KeyEntry before) {
-    return (before == null || before.changesKept() <= CHURN_REVISIONS_MAX)
+    return (before == null || before.changesKept() <= Exemption.REVISIONS_MAX)
         && clock.since(urgentNanos).compareTo(URGENT_INTERVAL) >= 0;
   }
 

@@ -57,11 +57,11 @@ public final class QuotaReport {
     this.index = index;
     this.bytesInUse = bytesInUse;
     this.clock = clock;
-    samples.add(new Sample(Usage.of(index.view()), clock.nanoTime()));
+    samples.add(new Sample(Usage.of(index.view(), bytesInUse.getAsLong()), clock.nanoTime()));
   }
 
   public synchronized void sample() {
-    samples.addLast(new Sample(Usage.of(index.view()), clock.nanoTime()));
+    samples.addLast(new Sample(Usage.of(index.view(), bytesInUse.getAsLong()), clock.nanoTime()));
     if (samples.size() > SAMPLES_MAX) {
       samples.removeFirst();
     }
@@ -99,7 +99,7 @@ public final class QuotaReport {
 
   private void addGrowth(QuotaState.Builder state) {
     List<Sample> earlier = earlier();
-    Usage now = Usage.of(index.view());
+    Usage now = Usage.of(index.view(), bytesInUse.getAsLong());
     ToLongFunction<KeyOwner> growth =
         owner ->
             now.bytes(owner)
@@ -112,9 +112,9 @@ public final class QuotaReport {
     double rate = growth.applyAsLong(fastest) / seconds;
     state.setFastest(fastest.message(now.bytes(fastest))).setBytesPerSecond(rate);
     if (quotaBytes >= 0) {
-      long usedBytes = bytesInUse.getAsLong();
-      double compression = Math.max(1, (double) now.bytes(KeyOwner.STORE) / usedBytes);
-      state.setSecondsLeft(Math.max(1, (quotaBytes - usedBytes) * compression / rate));
+      double roomBytes =
+          (quotaBytes - now.usedBytes()) * now.compressionSince(earlier.getLast().usage);
+      state.setSecondsLeft(Math.max(1, roomBytes / rate));
     }
   }
 

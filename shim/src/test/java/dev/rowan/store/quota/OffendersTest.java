@@ -25,7 +25,7 @@ final class OffendersTest {
       all.removeIf(owner -> owner.prefix().toStringUtf8().contains("*"));
       all.forEach(owner -> owners.merge(owner, (long) bytes, Long::sum));
     });
-    return new Usage(owners);
+    return new Usage(owners, 0);
   }
 
   @ParameterizedTest
@@ -76,5 +76,14 @@ final class OffendersTest {
                 .map(KeyOwner::text))
         .hasSize(40)
         .doesNotContain("/pods/", "/pods/a/");
+  }
+
+  @Test
+  void roomForAFloodThatDoesNotCompressIgnoresTheCompressionOfTheRest() {
+    var baseline = new Usage(Map.of(KeyOwner.STORE, 700L), 70);
+
+    assertThat(new Usage(Map.of(KeyOwner.STORE, 712L), 82).compressionSince(baseline)).isEqualTo(1);
+    assertThat(new Usage(Map.of(KeyOwner.STORE, 820L), 82).compressionSince(baseline))
+        .isEqualTo(10);
   }
 }

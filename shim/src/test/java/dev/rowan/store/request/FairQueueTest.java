@@ -123,7 +123,8 @@ final class FairQueueTest {
       } else if (random.nextInt(50) == 0) {
         assertThat(small.removeIf(item -> item.bytes > 999))
             .isEqualTo(model.removeIf(item -> item.bytes > 999));
-      } else if (small.poll() instanceof Item taken) {
+      } else if (small.size() > 0) {
+        Item taken = small.poll();
         assertThat(model.stream().filter(item -> !fair || item.key.equals(taken.key)).findFirst())
             .contains(taken);
         model.remove(taken);

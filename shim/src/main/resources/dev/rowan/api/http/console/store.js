@@ -136,8 +136,9 @@ function backup(state) {
 }
 
 function table(place, resources, parts) {
-  const {open, order = 'bytes'} = place.values;
-  const largest = Math.max(...resources.map(each => Number(each[order] ?? 0)));
+  const most = name => Math.max(...resources.map(each => Number(each[name] ?? 0)));
+  const {open, order = most('old_bytes') > most('bytes') ? 'old_bytes' : 'bytes'} = place.values;
+  const largest = most(order);
   const sorted = list => [...list].sort((one, other) => (other[order] ?? 0) - (one[order] ?? 0));
   const row = (each, parent) => {
     const prefix = atob(each.prefix ?? '');
