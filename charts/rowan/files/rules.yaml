@@ -148,7 +148,7 @@ groups:
           severity: warning
         annotations:
           summary: Rowan at {{ $labels.instance }} refuses writes to {{ $labels.owner }}.
-          description: These keys have filled the store up to its reserve, or have reached their limit. Other writes continue.
+          description: These keys have filled the store up to its reserve, or have reached their limit.
           runbook: docs/troubleshooting.md#one-client-fills-the-store
       - alert: RowanQuotaNearlyFull
         expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.8
@@ -160,12 +160,12 @@ groups:
           description: "{{ $value | humanizePercentage }} of --quota-backend-bytes is in use. At 100%, Rowan refuses puts."
           runbook: docs/troubleshooting.md#nospace
       - alert: RowanQuotaFull
-        expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.95
+        expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.94
         labels:
           severity: critical
         annotations:
           summary: The store of Rowan at {{ $labels.instance }} is about to reach its quota.
-          description: "{{ $value | humanizePercentage }} of --quota-backend-bytes is in use. At 100%, Rowan refuses puts."
+          description: "{{ $value | humanizePercentage }} of --quota-backend-bytes is in use. Rowan refuses all clients' puts at 100%, and with the fair policy at 95%."
           runbook: docs/troubleshooting.md#nospace
       - alert: RowanWatchBacklog
         expr: rowan_watch_lag_revisions > 10000

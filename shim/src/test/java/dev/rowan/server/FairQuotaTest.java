@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -186,6 +188,25 @@ final class FairQuotaTest {
 
       nanos.addAndGet(Duration.ofMinutes(1).toNanos());
       assertThat(put(server, PODS + 0, "x".repeat(20_000)).join()).isPositive();
+    }
+  }
+
+  @Test
+  void leaseIsRenewedWhileTheRowsOfALargeDeletionExceedTheQuota() throws Exception {
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
+      String prefix = "/registry/events/" + "e".repeat(900);
+      for (int i = 0; server.store().bytesInUse() < 0.7 * QUOTA_BYTES; i++) {
+        var _ = put(server, prefix + i, "").join();
+      }
+      try (var _ = server.store().holdPruning("a slow disk", Duration.ofMinutes(5))) {
+        var deletion =
+            SmallStore.deletion(prefix).toBuilder()
+                .setRangeEnd(KeyRange.endOf(ByteString.copyFromUtf8(prefix)));
+        var _ = KVGrpc.newBlockingStub(server.channel()).deleteRange(deletion.build());
+
+        assertThat(put(server, LEASE, "renewed").join()).isPositive();
+        assertThat(server.store().bytesInUse()).isGreaterThan(QUOTA_BYTES);
+      }
     }
   }
 }

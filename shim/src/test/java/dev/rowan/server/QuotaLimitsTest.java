@@ -12,6 +12,7 @@ import dev.rowan.store.commit.SmallStore;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -129,5 +130,18 @@ final class QuotaLimitsTest {
     assertThat(putsUntilRefused(KEY, object(TERMINATING))).isEqualTo(16);
     assertThat(putsUntilRefused(lease, "x".repeat(400))).isEqualTo(1_000);
     assertThat(putsUntilRefused(lease + "-new", "x".repeat(400))).isZero();
+  }
+
+  @Test
+  void newLeasesMayExceedALimitByAQuarter() {
+    var _ = putsUntilRefused("/a/filler", "x".repeat(100));
+
+    IntStream.range(0, 20)
+        .forEach(node -> put("/a/leases/kube-node-lease/" + node, "x".repeat(1_000)));
+
+    assertThatThrownBy(() ->
+            IntStream.range(20, 30)
+                .forEach(node -> put("/a/leases/kube-node-lease/" + node, "x".repeat(1_000))))
+        .hasMessageContaining("would exceed the limit");
   }
 }

@@ -135,7 +135,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.backlog = new Backlog(host.memory().queueBytes(), fair);
     this.local =
         new QueuedCommand.Sender.Local(
-            new Postponed(host.memory().queueBytes(), requestTimeout, host.clock()));
+            new Postponed(host.memory().queueBytes(), requestTimeout, host.clock()),
+            quota == null ? _ -> {} : quota::noteRefusal);
     this.thread = host.named("rowan-sequencer", this::run);
     this.progress =
         new ProgressWatch(

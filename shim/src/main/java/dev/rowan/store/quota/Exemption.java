@@ -47,12 +47,15 @@ enum Exemption {
    */
   static Exemption of(PutRequest put, @Nullable KeyEntry before, FairQuota.Batch batch)
       throws LogException {
-    if (put.getSerializedSize() <= LEASE_BYTES_MAX
-        && LEASES.matcher(put.getKey().toStringUtf8()).find()
-        && (before == null || before.changesKept() <= LEASE_REVISIONS_MAX)) {
+    if (isLease(put) && (before == null || before.changesKept() <= LEASE_REVISIONS_MAX)) {
       return LEASE;
     }
     return before != null && !put.getIgnoreValue() && cleansUp(put, before, batch) ? CLEANUP : NONE;
+  }
+
+  static boolean isLease(PutRequest put) {
+    return put.getSerializedSize() <= LEASE_BYTES_MAX
+        && LEASES.matcher(put.getKey().toStringUtf8()).find();
   }
 
   private static boolean cleansUp(PutRequest put, KeyEntry before, FairQuota.Batch batch)

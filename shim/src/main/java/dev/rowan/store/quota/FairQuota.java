@@ -1,6 +1,7 @@
 package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.rowanpb.QuotaOwner;
@@ -125,7 +126,7 @@ public final class FairQuota {
       KeyEntry before = entry == null || entry.deleted() ? null : entry;
       costBytes += bytes(put, before);
       Refusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
-      reason = reason != null ? reason : offence(put.getKey(), usedBytes, view);
+      reason = reason != null ? reason : offence(put, usedBytes, view);
       if (reason != null || usedBytes + costBytes >= Level.WRITES_END.of(quotaBytes)) {
         requireExemption(put, before, reason, usedBytes + costBytes, batch);
       }
@@ -135,8 +136,9 @@ public final class FairQuota {
 
   /** Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds. */
   public void admitLease(Batch batch) {
-    if (usedBytes(batch.view()) >= Level.CLEANUP_ENDS.of(quotaBytes)) {
-      throw refusals.refuse(new Refusals.Full(), canMakeRoom(batch.view()));
+    if (usedBytes(batch.view()) >= Level.CLEANUP_ENDS.of(quotaBytes)
+        && !canMakeRoom(batch.view())) {
+      throw refusals.refuse(new Refusals.Full(), false);
     }
   }
 
@@ -186,7 +188,9 @@ public final class FairQuota {
       KeyOwner owner = limit.getKey();
       if (put.getKey().startsWith(owner.prefix())) {
         long bytes = owner.bytes(view).kept();
-        if (bytes + added.merge(owner, costBytes, Long::sum) > limit.getValue()) {
+        long excess = bytes + added.merge(owner, costBytes, Long::sum) - limit.getValue();
+        // A tenant needs its nodes and controllers to clean up.
+        if (excess > 0 && !(excess <= limit.getValue() / 4 && Exemption.isLease(put))) {
           return new Refusals.OverLimit(owner, bytes, limit.getValue());
         }
       }
@@ -194,13 +198,15 @@ public final class FairQuota {
     return null;
   }
 
-  private Refusals.@Nullable Reason offence(ByteString key, long usedBytes, KeyIndexView view) {
+  private Refusals.@Nullable Reason offence(PutRequest put, long usedBytes, KeyIndexView view) {
     Map<KeyOwner, Long> offenders = currentOffenders(usedBytes, view);
     if (offenders.isEmpty()) {
       return null;
     }
-    List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(key).reversed());
-    if (offenders.containsKey(KeyOwner.STORE) && owners.getLast().bytes(view).kept() == 0) {
+    List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(put.getKey()).reversed());
+    if (offenders.containsKey(KeyOwner.STORE)
+        && owners.getLast().bytes(view).kept() == 0
+        && !Exemption.isLease(put)) {
       // A flood may invent a resource for each key.
       owners.add(KeyOwner.STORE);
     }
@@ -259,6 +265,10 @@ public final class FairQuota {
       throws LogException {
     Exemption exemption = Exemption.of(put, before, batch);
     boolean makesRoom = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
+    if (exemption == Exemption.LEASE && reason == null && makesRoom) {
+      // The rows of a large deletion can exceed the quota, and take long to prune.
+      return;
+    }
     boolean compactable = reason instanceof Refusals.Offence offence && offence.inOldRevisions();
     if (reason != null
         && (exemption == Exemption.NONE || before == null)
@@ -269,7 +279,7 @@ public final class FairQuota {
         switch (exemption) {
           case NONE -> makesRoom && reason != null ? Level.CROWDED : Level.WRITES_END;
           case CLEANUP -> makesRoom ? Level.CROWDED : Level.CLEANUP_ENDS;
-          case LEASE -> makesRoom && reason != null ? Level.CROWDED : Level.FULL;
+          case LEASE -> makesRoom ? Level.CROWDED : Level.FULL;
         };
     if (usedBytes >= end.of(quotaBytes)) {
       // The size may not show a compaction yet, and cleanup must not fail because of that.
@@ -320,6 +330,11 @@ public final class FairQuota {
         state.addRefused(limited);
       }
     });
+  }
+
+  /** Counts and logs a refusal that a client of this instance gets. Any thread. */
+  public void noteRefusal(EtcdException refusal) {
+    refusals.note(refusal);
   }
 
   /** Commands that were refused. Any thread. */

@@ -55,16 +55,17 @@ final class Offenders {
       }
     }
     if (crowded) {
-      offenders.chargeTogether(resources);
+      offenders.chargeTogether(resources, now);
     }
     return offenders.found;
   }
 
   /**
    * If the other resources together have grown by more than the room, charges those with at least
-   * half of the typical growth: that of the resource that holds the middle one of the new bytes.
+   * half of the typical growth: that of the resource that holds the middle one of the new bytes. A
+   * large resource is spared if its share of the growth is less than half its share of the store.
    */
-  private void chargeTogether(List<KeyOwner> resources) {
+  private void chargeTogether(List<KeyOwner> resources, Usage now) {
     List<KeyOwner> growing =
         resources.stream()
             .filter(resource -> growthOf(resource) > 0 && growthOf(resource) <= roomBytes)
@@ -78,7 +79,8 @@ final class Offenders {
       sum += typical;
     }
     for (KeyOwner resource : growing) {
-      if (total > roomBytes && 2 * growthOf(resource) >= typical) {
+      double share = (double) now.bytes(resource) / now.bytes(KeyOwner.STORE);
+      if (total > roomBytes && 2 * growthOf(resource) >= Math.max(typical, share * total)) {
         charge(resource, growthOf(resource));
       }
     }

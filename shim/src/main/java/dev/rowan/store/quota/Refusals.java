@@ -58,17 +58,17 @@ final class Refusals {
    * @param temporary whether the command is tried again, because a compaction is making room
    */
   EtcdException refuse(Reason reason, boolean temporary) {
-    String text = text(reason);
     if (reason instanceof OverLimit over) {
       lastOfLimits.put(over.owner, new Last(over.bytes, clock.nanoTime()));
     }
-    if (!temporary) {
-      count.incrementAndGet();
-      if (logged.passes()) {
-        log.atWarn().addKeyValue("reason", text).log("the quota refuses writes");
-      }
+    return EtcdError.NO_SPACE.exception().with(text(reason), temporary);
+  }
+
+  void note(EtcdException refusal) {
+    count.incrementAndGet();
+    if (logged.passes()) {
+      log.atWarn().addKeyValue("reason", refusal.detail()).log("the quota refuses writes");
     }
-    return EtcdError.NO_SPACE.exception().with(text, temporary);
   }
 
   private String text(Reason reason) {

@@ -11,6 +11,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +33,12 @@ public final class QueuedCommand<R> extends Queued {
     /** A follower has forwarded the command, and tries it again after a temporary rejection. */
     record Follower() implements Sender {}
 
-    /** A client of this instance, or the instance itself, has sent the command. */
-    record Local(Postponed postponed) implements Sender {}
+    /**
+     * A client of this instance, or the instance itself, has sent the command.
+     *
+     * @param refused receives the final refusals of the fair quota policy
+     */
+    record Local(Postponed postponed, Consumer<EtcdException> refused) implements Sender {}
   }
 
   public QueuedCommand(
@@ -108,11 +113,14 @@ public final class QueuedCommand<R> extends Queued {
 
   /** Answers with a rejection of the applier, or postpones the command if that is temporary. */
   public void reject(EtcdException rejection) {
-    if (!(rejection.isTemporary()
-        && sender instanceof Sender.Local(var postponed)
-        && postponed.add(this))) {
-      fail(rejection);
+    if (!rejection.detail().isEmpty()
+        && sender instanceof Sender.Local(var postponed, var refused)) {
+      if (rejection.isTemporary() && postponed.add(this)) {
+        return;
+      }
+      refused.accept(rejection);
     }
+    fail(rejection);
   }
 
   /** The time since the first call. */

@@ -65,9 +65,9 @@ final class OffendersTest {
   }
 
   @Test
-  void crowdedStoreRefusesResourcesThatGrowTogetherButNotThoseThatBarelyGrow() {
+  void crowdedStoreRefusesResourcesThatGrowTogetherButNotALargeOneThatGrowsALittle() {
     Map<String, Integer> before = Map.of("/pods/a/*", 700);
-    Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 702));
+    Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 720));
     IntStream.range(0, 40).forEach(kind -> now.put("/" + kind + "/a/*", 5));
 
     assertThat(Offenders.find(usage(now), usage(before), 50, false)).isEmpty();
