@@ -10,6 +10,8 @@ import dev.rowan.base.etcd.Replies;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
@@ -207,6 +209,20 @@ final class FairQuotaTest {
         assertThat(put(server, LEASE, "renewed").join()).isPositive();
         assertThat(server.store().bytesInUse()).isGreaterThan(QUOTA_BYTES);
       }
+    }
+  }
+
+  @Test
+  void floodOfEtcdLeasesLeavesRoomForKeys() throws Exception {
+    try (LocalServer server = start("--quota-backend-bytes=1MiB", "--quota-policy=fair")) {
+      var leases = LeaseGrpc.newBlockingStub(server.channel());
+      var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+      IntStream.range(0, 1_000).forEach(_ -> leases.leaseGrant(grant));
+      var _ = put(server, SECRETS + "large", "x".repeat(850_000)).join();
+
+      assertThatThrownBy(() -> leases.leaseGrant(grant))
+          .hasMessageContaining("1000 leases have filled the store");
+      assertThat(put(server, PODS + "new", "x").join()).isPositive();
     }
   }
 }

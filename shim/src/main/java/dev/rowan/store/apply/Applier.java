@@ -174,7 +174,7 @@ public final class Applier {
       throw EtcdError.LEASE_EXISTS.exception();
     }
     if (quota != null) {
-      quota.admitLease(pending);
+      quota.admitLease(leases.size(), pending);
     }
     leases.grant(request.getID(), request.getTTL(), 0);
     store(request.getID(), request.getTTL());

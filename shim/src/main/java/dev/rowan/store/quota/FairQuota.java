@@ -134,10 +134,19 @@ public final class FairQuota {
     admittedBytes += costBytes;
   }
 
-  /** Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds. */
-  public void admitLease(Batch batch) {
-    if (usedBytes(batch.view()) >= Level.CLEANUP_ENDS.of(quotaBytes)
-        && !canMakeRoom(batch.view())) {
+  /**
+   * Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds.
+   *
+   * @param leases the number of existing ones. They are a flood if they take a twentieth of the
+   *     quota
+   */
+  public void admitLease(int leases, Batch batch) {
+    long usedBytes = usedBytes(batch.view());
+    if (usedBytes >= Level.NEAR.of(quotaBytes)
+        && (long) leases * KeyEntry.ROW_BYTES > quotaBytes / 20) {
+      throw refusals.refuse(new Refusals.Leases(leases), false);
+    }
+    if (usedBytes >= Level.CLEANUP_ENDS.of(quotaBytes) && !canMakeRoom(batch.view())) {
       throw refusals.refuse(new Refusals.Full(), false);
     }
   }

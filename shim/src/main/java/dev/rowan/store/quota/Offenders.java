@@ -80,7 +80,8 @@ final class Offenders {
     }
     for (KeyOwner resource : growing) {
       double share = (double) now.bytes(resource) / now.bytes(KeyOwner.STORE);
-      if (total > roomBytes && 2 * growthOf(resource) >= Math.max(typical, share * total)) {
+      long least = Math.max(typical, Math.round(share * (double) total));
+      if (total > roomBytes && 2 * growthOf(resource) >= least) {
         charge(resource, growthOf(resource));
       }
     }

@@ -44,6 +44,9 @@ final class Refusals {
   /** The write would exceed a limit of {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
+  /** etcd leases, which have no owner, have filled the store. */
+  record Leases(int count) implements Reason {}
+
   /** The store has no room for this kind of write. */
   record Full() implements Reason {}
 
@@ -87,6 +90,9 @@ final class Refusals {
       case OverLimit(var owner, long bytes, long limitBytes) ->
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case Leases(int leases) ->
+          "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
+              .formatted(leases);
       case Full _ ->
           "the store is full (quota %s). Delete what isn't needed, or raise --quota-backend-bytes"
               .formatted(size(quotaBytes));
