@@ -74,7 +74,8 @@ final class RunawayControllerIT {
       assertWorks(cluster, "deleted");
       Scrape metrics = Scrape.of(store.port());
       assertThat(metrics.value("rowan_quota_compactions_total")).isPositive();
-      assertThat(metrics.value("rowan_quota_refusals_total")).isEqualTo(refusals.lines().count());
+      assertThat(metrics.value("rowan_quota_refusals_total"))
+          .isEqualTo((double) refusals.lines().count());
       System.out.println("early compactions: " + metrics.value("rowan_quota_compactions_total"));
     }
   }
