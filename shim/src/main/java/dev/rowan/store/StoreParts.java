@@ -155,7 +155,7 @@ final class StoreParts {
             state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
     Identity identity = role.identity();
     StoreConfig.QuotaPolicy policy = config.quotaPolicy();
-    sizeRefresh = new SizeRefresh(log, size, threads);
+    sizeRefresh = new SizeRefresh(log, size, threads.defragmenting);
     FairQuota fair =
         policy.fair()
             ? new FairQuota(
@@ -164,6 +164,7 @@ final class StoreParts {
                 index,
                 state.meta().baseline(),
                 size::bytesInUse,
+                sizeRefresh::isPending,
                 host.clock())
             : null;
     sequencer = new Sequencer(log, state, failover, fair, identity, timeout, host);
@@ -353,10 +354,7 @@ final class StoreParts {
   }
 
   private void pruneAndMeasure(Runnable then) {
-    pruner.whenPruned(() -> {
-      sizeRefresh.start();
-      then.run();
-    });
+    sizeRefresh.prune(pruner, then);
   }
 
   /** Prunes the rows that a hash still needed. */

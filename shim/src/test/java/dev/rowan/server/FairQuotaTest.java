@@ -194,21 +194,43 @@ final class FairQuotaTest {
   }
 
   @Test
-  void leaseIsRenewedWhileTheRowsOfALargeDeletionExceedTheQuota() throws Exception {
+  void leasesAreRenewedAndCreatedWhileTheRowsOfALargeDeletionExceedTheQuota() throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       String prefix = "/registry/events/" + "e".repeat(900);
       for (int i = 0; server.store().bytesInUse() < 0.7 * QUOTA_BYTES; i++) {
         var _ = put(server, prefix + i, "").join();
       }
       try (var _ = server.store().holdPruning("a slow disk", Duration.ofMinutes(5))) {
-        var deletion =
-            SmallStore.deletion(prefix).toBuilder()
-                .setRangeEnd(KeyRange.endOf(ByteString.copyFromUtf8(prefix)));
-        var _ = KVGrpc.newBlockingStub(server.channel()).deleteRange(deletion.build());
+        delete(server, prefix);
 
-        assertThat(put(server, LEASE, "renewed").join()).isPositive();
+        // Together they take 3 % of the quota, which is more than the room that is left.
+        IntStream.range(0, 400).forEach(i -> put(server, LEASE + i % 20, "x".repeat(500)).join());
+        assertThat(put(server, LEASE + "-new", "x").join()).isPositive();
         assertThat(server.store().bytesInUse()).isGreaterThan(QUOTA_BYTES);
       }
+    }
+  }
+
+  private static void delete(LocalServer server, String prefix) {
+    var deletion =
+        SmallStore.deletion(prefix).toBuilder()
+            .setRangeEnd(KeyRange.endOf(ByteString.copyFromUtf8(prefix)));
+    var _ = KVGrpc.newBlockingStub(server.channel()).deleteRange(deletion.build());
+  }
+
+  @Test
+  void writeWaitsUntilTheSizeShowsAPruning() throws Exception {
+    try (LocalServer server = start()) {
+      fill(server, PODS, 0.7);
+      // The index forgets the large rows first, and the database deletes them last.
+      IntStream.range(0, 300).forEach(i -> put(server, "/z/small/" + i, "").join());
+      fill(server, "/z/large/", 0.98);
+      delete(server, "/z/");
+    }
+
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair", "--compaction-batch-limit=4")) {
+      assertThat(put(server, LEASE, "renewed").join()).isPositive();
+      assertThat(put(server, PODS + "new", "x").join()).isPositive();
     }
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.store.apply;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.index.KeyEntry;
 
 /**
  * One committed change of one key.
@@ -19,6 +20,11 @@ public record Change(long id, KeyValue kv, long previousId) {
 
   public long revision() {
     return RowId.revision(id);
+  }
+
+  /** The bytes of its row. */
+  public int bytes() {
+    return KeyEntry.rowBytes(kv.getKey().size(), kv.getValue().size());
   }
 
   LogRow row() {

@@ -184,7 +184,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private void add(Change change) {
     changes.add(change);
-    bytes += KeyEntry.ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+    bytes += change.bytes();
   }
 
   void compact(long to) {

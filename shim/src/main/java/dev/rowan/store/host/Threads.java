@@ -79,7 +79,8 @@ public final class Threads {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             named("rowan-snapshot"));
-    defragmenting = pool(1, 1, named("rowan-defragment"));
+    // One defragmentation and one refresh of the size may wait.
+    defragmenting = pool(1, 2, named("rowan-defragment"));
   }
 
   private static ThreadPoolExecutor pool(int threads, int waitingMax, ThreadFactory factory) {

@@ -54,9 +54,14 @@ public final class KeyEntry {
     this.leaseId = leaseId;
   }
 
+  /** The bytes that a row counts for. */
+  public static int rowBytes(int keyBytes, int valueBytes) {
+    return ROW_BYTES + keyBytes + valueBytes;
+  }
+
   static KeyEntry first(
       byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
-    int bytes = ROW_BYTES + key.length + valueBytes;
+    int bytes = rowBytes(key.length, valueBytes);
     return new KeyEntry(key, NO_HISTORY, 0, bytes, id, createRevision, version, leaseId);
   }
 
@@ -69,7 +74,7 @@ public final class KeyEntry {
     long[] rows = 2 * count < history.length ? history : Arrays.copyOf(history, 2 * grown(count));
     rows[2 * count] = signed(count);
     rows[2 * count + 1] = keptBytes();
-    int nextBytes = ROW_BYTES + key.length + valueBytes;
+    int nextBytes = rowBytes(key.length, valueBytes);
     return new KeyEntry(
         key, rows, count + 1, nextBytes, nextId, nextCreateRevision, nextVersion, nextLeaseId);
   }

@@ -4,7 +4,6 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.store.apply.Change;
-import dev.rowan.store.index.KeyEntry;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
@@ -73,7 +72,7 @@ public final class StoreSize {
   public void committed(List<Change> changes) {
     long bytes = 0;
     for (Change change : changes) {
-      bytes += KeyEntry.ROW_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+      bytes += change.bytes();
     }
     bytesSince.addAndGet(bytes);
   }

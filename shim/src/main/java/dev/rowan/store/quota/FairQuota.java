@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,11 +47,15 @@ public final class FairQuota {
   /** An owner whose old revisions need urgent compactions more often than this is a flood. */
   private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
 
+  /** Leases are a flood once they take this part of the quota, which is the size of the reserve. */
+  private static final int LEASE_FLOOD_DIVISOR = 20;
+
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
   private final KeyIndex index;
   private final Baseline baseline;
   private final LongSupplier bytesInUse;
+  private final BooleanSupplier shrinking;
   private final Refusals refusals;
   private final Clock clock;
 
@@ -81,6 +87,7 @@ public final class FairQuota {
    * @param quotaBytes negative for no quota
    * @param limits the most bytes below each prefix
    * @param bytesInUse the size of the store, including all published commits
+   * @param shrinking whether that size doesn't show the last compaction yet
    */
   public FairQuota(
       long quotaBytes,
@@ -88,6 +95,7 @@ public final class FairQuota {
       KeyIndex index,
       Baseline baseline,
       LongSupplier bytesInUse,
+      BooleanSupplier shrinking,
       Clock clock) {
     this.quotaBytes = quotaBytes;
     limits.forEach((prefix, bytes) -> this.limits.put(new KeyOwner(prefix, false), bytes));
@@ -97,6 +105,7 @@ public final class FairQuota {
     this.clock = clock;
     this.urgentNanos = clock.nanoTime() - URGENT_INTERVAL.toNanos();
     this.bytesInUse = bytesInUse;
+    this.shrinking = shrinking;
     this.refusals = new Refusals(quotaBytes, clock);
   }
 
@@ -104,7 +113,7 @@ public final class FairQuota {
   static long bytes(PutRequest put, @Nullable KeyEntry before) {
     return put.getIgnoreValue() && before != null
         ? before.liveBytes()
-        : (long) KeyEntry.ROW_BYTES + put.getKey().size() + put.getValue().size();
+        : KeyEntry.rowBytes(put.getKey().size(), put.getValue().size());
   }
 
   /** Admits the puts of one command, or throws the refusal. */
@@ -137,16 +146,15 @@ public final class FairQuota {
   /**
    * Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds.
    *
-   * @param leases the number of existing ones. They are a flood if they take a twentieth of the
-   *     quota
+   * @param leases the number of existing ones
    */
   public void admitLease(int leases, Batch batch) {
     long usedBytes = usedBytes(batch.view());
     if (usedBytes >= Level.NEAR.of(quotaBytes)
-        && (long) leases * KeyEntry.ROW_BYTES > quotaBytes / 20) {
+        && (long) leases * KeyEntry.ROW_BYTES > quotaBytes / LEASE_FLOOD_DIVISOR) {
       throw refusals.refuse(new Refusals.Leases(leases), false);
     }
-    if (usedBytes >= Level.CLEANUP_ENDS.of(quotaBytes) && !canMakeRoom(batch.view())) {
+    if (usedBytes >= Level.CLEANUP_ENDS.of(quotaBytes) && !expectsRoom(batch.view())) {
       throw refusals.refuse(new Refusals.Full(), false);
     }
   }
@@ -242,15 +250,15 @@ public final class FairQuota {
                 + Math.abs(usedBytes - last.usedBytes)
                 + Math.abs(keptBytes - last.keptBytes)
             > 3 * quotaBytes / RESOLUTION) {
-      last = new Verdict(offenders(view, since, usedBytes), since, usedBytes, keptBytes);
+      last = new Verdict(offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
       verdict = last;
       admittedBytes = 0;
     }
     return last.offenders;
   }
 
-  private Map<KeyOwner, Long> offenders(KeyIndexView view, Usage since, long usedBytes) {
-    Usage now = Usage.of(view, usedBytes);
+  private Map<KeyOwner, Long> offenders(Usage now, Usage since) {
+    long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
     return Offenders.find(
         now,
@@ -273,27 +281,39 @@ public final class FairQuota {
       Batch batch)
       throws LogException {
     Exemption exemption = Exemption.of(put, before, batch);
-    boolean makesRoom = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
-    if (exemption == Exemption.LEASE && reason == null && makesRoom) {
-      // The rows of a large deletion can exceed the quota, and take long to prune.
-      return;
-    }
-    boolean compactable = reason instanceof Refusals.Offence offence && offence.inOldRevisions();
-    if (reason != null
-        && (exemption == Exemption.NONE || before == null)
-        && !(compactable && isChurn(before))) {
-      throw refusals.refuse(reason, makesRoom && compactable);
+    boolean compacts = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
+    boolean expectsRoom = expectsRoom(batch.view());
+    boolean blamed = reason != null && !(exemption == Exemption.LEASE && isMinor(reason, before));
+    if (blamed && (exemption == Exemption.NONE || before == null)) {
+      boolean compactable = reason instanceof Refusals.Offence offence && offence.inOldRevisions();
+      if (!compactable || !isChurn(before)) {
+        throw refusals.refuse(Objects.requireNonNull(reason), compacts && compactable);
+      }
     }
     Level end =
         switch (exemption) {
-          case NONE -> makesRoom && reason != null ? Level.CROWDED : Level.WRITES_END;
-          case CLEANUP -> makesRoom ? Level.CROWDED : Level.CLEANUP_ENDS;
-          case LEASE -> makesRoom ? Level.CROWDED : Level.FULL;
+          case NONE -> blamed && compacts ? Level.CROWDED : Level.WRITES_END;
+          case CLEANUP -> compacts ? Level.CROWDED : Level.CLEANUP_ENDS;
+          case LEASE -> blamed && compacts ? Level.CROWDED : Level.FULL;
         };
-    if (usedBytes >= end.of(quotaBytes)) {
-      // The size may not show a compaction yet, and cleanup must not fail because of that.
-      throw refusals.refuse(new Refusals.Full(), makesRoom || exemption != Exemption.NONE);
+    // The rows of a large deletion can exceed the quota, and take longer to prune than a lease
+    // lasts.
+    boolean cannotWait = exemption == Exemption.LEASE && !blamed && expectsRoom;
+    if (usedBytes >= end.of(quotaBytes) && !cannotWait) {
+      throw refusals.refuse(new Refusals.Full(), expectsRoom || exemption != Exemption.NONE);
     }
+  }
+
+  /**
+   * Whether an offence is no more than the usual renewals of leases. These exceed the remaining
+   * room as soon as another owner has left little of it.
+   */
+  private boolean isMinor(Refusals.Reason reason, @Nullable KeyEntry before) {
+    Usage since = baseline.current();
+    return since != null
+        && reason instanceof Refusals.Offence offence
+        && (before != null || offence.inOldRevisions())
+        && offence.bytes() - since.bytes(offence.owner()) < quotaBytes / LEASE_FLOOD_DIVISOR;
   }
 
   /**
@@ -316,18 +336,22 @@ public final class FairQuota {
     return bytes.old() > bytes.kept() / 64;
   }
 
+  private boolean expectsRoom(KeyIndexView view) {
+    return canMakeRoom(view) || shrinking.getAsBoolean();
+  }
+
   /** Whether the published store has reached a level. Any thread. */
   boolean hasReached(Level level) {
     return bytesInUse.getAsLong() >= level.of(quotaBytes);
   }
 
   /** Adds the limits and the refused owners of the published store to a report. Any thread. */
-  void report(QuotaState.Builder state) {
+  void report(Usage now, QuotaState.Builder state) {
     KeyIndexView view = index.view();
     Usage since = baseline.committed();
     state.setFair(true).setFull(hasReached(Level.WRITES_END));
     if (since != null && hasReached(Level.NEAR)) {
-      for (KeyOwner owner : offenders(view, since, bytesInUse.getAsLong()).keySet()) {
+      for (KeyOwner owner : offenders(now, since).keySet()) {
         state.addRefused(owner.message(owner.bytes(view).kept()));
       }
     }

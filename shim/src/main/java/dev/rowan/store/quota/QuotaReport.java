@@ -57,11 +57,15 @@ public final class QuotaReport {
     this.index = index;
     this.bytesInUse = bytesInUse;
     this.clock = clock;
-    samples.add(new Sample(Usage.of(index.view(), bytesInUse.getAsLong()), clock.nanoTime()));
+    sample();
+  }
+
+  private Usage usage() {
+    return Usage.of(index.view(), bytesInUse.getAsLong());
   }
 
   public synchronized void sample() {
-    samples.addLast(new Sample(Usage.of(index.view(), bytesInUse.getAsLong()), clock.nanoTime()));
+    samples.addLast(new Sample(usage(), clock.nanoTime()));
     if (samples.size() > SAMPLES_MAX) {
       samples.removeFirst();
     }
@@ -70,10 +74,11 @@ public final class QuotaReport {
   /** The state with all owners. */
   public QuotaState state() {
     QuotaState.Builder state = QuotaState.newBuilder();
+    Usage now = usage();
     if (fair != null) {
-      fair.report(state);
+      fair.report(now, state);
     }
-    addGrowth(state);
+    addGrowth(now, state);
     return state.build();
   }
 
@@ -97,9 +102,8 @@ public final class QuotaReport {
     return fair == null ? 0 : fair.refused();
   }
 
-  private void addGrowth(QuotaState.Builder state) {
+  private void addGrowth(Usage now, QuotaState.Builder state) {
     List<Sample> earlier = earlier();
-    Usage now = Usage.of(index.view(), bytesInUse.getAsLong());
     ToLongFunction<KeyOwner> growth =
         owner ->
             now.bytes(owner)
