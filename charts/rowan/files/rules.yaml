@@ -142,6 +142,15 @@ groups:
           summary: "{{ $labels.owner }} fills the store of Rowan at {{ $labels.instance }}."
           description: At this rate, the store reaches its quota in {{ $value | humanizeDuration }}.
           runbook: docs/troubleshooting.md#one-client-fills-the-store
+      - alert: RowanLimitNearlyReached
+        expr: rowan_quota_limit_used_bytes / rowan_quota_limit_bytes > 0.8
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.owner }} is near its limit in Rowan at {{ $labels.instance }}."
+          description: These keys and their old revisions take {{ $value | humanizePercentage }} of their limit.
+          runbook: docs/troubleshooting.md#one-client-fills-the-store
       - alert: RowanOwnerRefused
         expr: max_over_time(rowan_quota_refused_owners[10m]) > 0
         labels:

@@ -96,6 +96,8 @@ tests:
       - eval_time: 40m
         alertname: RowanFillsQuickly
       - eval_time: 40m
+        alertname: RowanLimitNearlyReached
+      - eval_time: 40m
         alertname: RowanOwnerRefused
       - eval_time: 40m
         alertname: RowanWatchBacklog
@@ -116,11 +118,21 @@ tests:
         values: '1x40'
       - series: 'rowan_quota_seconds_left{job="rowan",instance="a",owner="/registry/events/shop/"}'
         values: '900-60x10'
+      - series: 'rowan_quota_limit_bytes{job="rowan",instance="a",owner="/registry/events/"}'
+        values: '100x40'
+      - series: 'rowan_quota_limit_used_bytes{job="rowan",instance="a",owner="/registry/events/"}'
+        values: '50+1x40'
       - series: 'rowan_quota_refused_owners{job="rowan",instance="a",owner="/registry/events/shop/"}'
         values: '_x10 1x30'
       - series: 'grpc_server_handled_total{job="rowan",instance="a",grpc_service="etcdserverpb.KV",grpc_method="Txn",grpc_code="ResourceExhausted"}'
         values: '0x10 1+1x30'
     alert_rule_test:
+      - eval_time: 30m
+        alertname: RowanLimitNearlyReached
+      - eval_time: 35m
+        alertname: RowanLimitNearlyReached
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a", owner: "/registry/events/" }
       - eval_time: 5m
         alertname: RowanFillsQuickly
         exp_alerts:

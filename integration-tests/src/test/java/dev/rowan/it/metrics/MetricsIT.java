@@ -1,6 +1,7 @@
 package dev.rowan.it.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
@@ -272,7 +273,7 @@ class MetricsIT {
   void ourOwnDashboardAndAlertsFindTheirSeries() throws IOException {
     assertThat(Queries.missing(actual))
         .isNotEmpty()
-        .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt() || Queries.isOfFollower(query));
+        .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt() || Queries.isConditional(query));
   }
 
   @Test
@@ -288,6 +289,24 @@ class MetricsIT {
           .isSubsetOf(scrape.names());
       assertThat(scrape.value("rowan_follow_phase")).isOne();
       assertThat(scrape.value("rowan_follow_copy_ratio")).isOne();
+    }
+  }
+
+  @Test
+  void floodedStoreHasTheSeriesOfItsOwners() throws IOException {
+    try (Server flooded = Embedded.overSqlite("--quota-policy=fair", "--quota-limits=/a/=100KiB");
+        Client client = flooded.client()) {
+      var put = Requests.put("/a/report", "x".repeat(60_000)).build();
+      var _ = client.kv().put(put);
+      assertThatThrownBy(() -> client.kv().put(put)).hasMessageContaining("exceed the limit");
+
+      Scrape scrape = Scrape.of(flooded.port());
+
+      assertThat(Queries.missing(scrape)).noneMatch(Queries::isOfOwner);
+      assertThat(Queries.named())
+          .filteredOn(Queries::isOfOwner)
+          .hasSize(5)
+          .isSubsetOf(scrape.names());
     }
   }
 

@@ -95,6 +95,16 @@ final class Queries {
     return text.startsWith("rowan_follow_");
   }
 
+  /** Whether a text begins with a metric that exists only while an owner grows or is limited. */
+  static boolean isOfOwner(String text) {
+    return text.matches("rowan_quota_(growth|seconds|refused|limit)_.*");
+  }
+
+  /** Whether {@link MetricsIT} checks such a metric on a server of its own. */
+  static boolean isConditional(String text) {
+    return isOfFollower(text) || isOfOwner(text);
+  }
+
   /** Likewise, of an expression and of what is said around it. */
   static Set<String> missing(String expression, String around, Scrape scrape) {
     Set<String> missing = new TreeSet<>();

@@ -168,9 +168,9 @@ final class QuorumMetricsIT {
   @Test
   void ourOwnDashboardAlertsAndPageForOperatorsNameWhatIsThere() throws IOException {
     for (Scrape member : actual) {
-      assertThat(Queries.missing(member)).allMatch(Queries::isOfFollower);
+      assertThat(Queries.missing(member)).allMatch(Queries::isConditional);
       assertThat(Queries.named())
-          .filteredOn(name -> !Queries.isOfFollower(name))
+          .filteredOn(name -> !Queries.isConditional(name))
           .isSubsetOf(member.names());
     }
     assertThat(Queries.named()).hasSizeGreaterThan(30);

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A command line, split by the rules of Go's flag package, so that etcd's command lines work
  * (CFG-1): {@code --name} or {@code -name}; the value after = or a space; a switch alone or with
- * {@code =true}. If a flag is repeated, its last value counts.
+ * {@code =true}. If a flag is repeated, its last value counts, except that the lists of {@code
+ * --quota-limits} are joined.
  *
  * @param flags by name without dashes
  * @param others the other arguments, such as paths
@@ -72,6 +73,10 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
     } else {
       String expected = type.expected.isEmpty() ? "" : ": " + type.expected;
       throw new UsageException("--" + name + " needs a value" + expected);
+    }
+    FlagValue earlier = flags.get(name);
+    if (earlier != null && name.equals(Flag.QUOTA_LIMITS.key())) {
+      text = earlier.text() + "," + text;
     }
     flags.put(name, new FlagValue(type, text, "--" + name));
   }

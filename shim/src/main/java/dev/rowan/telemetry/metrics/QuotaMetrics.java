@@ -7,9 +7,11 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -25,6 +27,7 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
   public MetricSnapshots collect() {
     QuotaState now = state.get();
     List<QuotaOwner> fastest = now.hasFastest() ? List.of(now.getFastest()) : List.of();
+    List<QuotaOwner> limited = fullestOfEachLabel(now.getLimitedList());
     return new MetricSnapshots(
         gauge(
             "rowan_quota_growth_bytes_per_second",
@@ -41,16 +44,22 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
             "Owners whose writes are refused.",
             now.getRefusedList(),
             _ -> 1),
-        gauge(
-            "rowan_quota_limit_bytes",
-            "Limit of a prefix.",
-            now.getLimitedList(),
-            QuotaOwner::getLimitBytes),
+        gauge("rowan_quota_limit_bytes", "Limit of a prefix.", limited, QuotaOwner::getLimitBytes),
         gauge(
             "rowan_quota_limit_used_bytes",
             "Bytes that count against the limit of a prefix.",
-            now.getLimitedList(),
+            limited,
             QuotaOwner::getBytes));
+  }
+
+  /** The sum of the limits that count as "other" would hide a full one. */
+  private List<QuotaOwner> fullestOfEachLabel(List<QuotaOwner> limited) {
+    BinaryOperator<QuotaOwner> fuller =
+        BinaryOperator.maxBy(
+            Comparator.comparingDouble(owner -> (double) owner.getBytes() / owner.getLimitBytes()));
+    Map<String, QuotaOwner> fullest = new HashMap<>();
+    limited.forEach(owner -> fullest.merge(label(owner), owner, fuller));
+    return List.copyOf(fullest.values());
   }
 
   private GaugeSnapshot gauge(

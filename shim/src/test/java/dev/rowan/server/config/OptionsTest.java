@@ -153,6 +153,7 @@ class OptionsTest {
         "--quota-policy=reject | --quota-policy: \"reject\" is not alarm or fair",
         "--quota-limits=/a/=1MiB | --quota-limits needs --quota-policy fair",
         "--quota-limits=/a/=1MiB,/a/=2MiB | --quota-limits names /a/ twice",
+        "--quota-limits=/a/=1MiB --quota-limits=/a/=2MiB | --quota-limits names /a/ twice",
         "--quota-limits=/a/ | --quota-limits: \"/a/\" is not a list like /registry/events/=512MiB,/tenant-a/=1GiB",
         "--quota-limits=/a/=0 | --quota-limits: \"/a/=0\" is not a list like /registry/events/=512MiB,/tenant-a/=1GiB",
         "--unsafe-no-fsync=maybe | --unsafe-no-fsync: \"maybe\" is not true or false",
