@@ -12,6 +12,7 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.rowanpb.Resource;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
@@ -150,6 +151,18 @@ final class FairQuotaTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/k0s/", "/clusters/a/"})
+  void floodInAClusterWithAnotherPrefixIsChargedToItsNamespace(String root) throws Exception {
+    try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
+      var _ = put(server, root + "namespaces/kube-system", "x").join();
+
+      assertThatThrownBy(() -> fill(server, root + "configmaps/team-a/c", 1))
+          .hasMessageContaining(root + "configmaps/team-a/ has filled the store");
+      assertThat(put(server, root + "configmaps/kube-system/c", "x").join()).isPositive();
+    }
+  }
+
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(doubles = {0.64, 0.73})
@@ -162,10 +175,7 @@ final class FairQuotaTest {
         if (i >= (0.72 - share) * QUOTA_BYTES / 20_000) {
           var _ = put(server, PODS + i, "x".repeat(20_000)).join();
         }
-        long revision = server.store().view().revision();
-        var _ =
-            kv.compact(
-                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+        compact(server, server.store().view().revision());
         await()
             .pollDelay(Duration.ZERO)
             .pollInterval(Duration.ofMillis(10))
@@ -174,6 +184,41 @@ final class FairQuotaTest {
 
       assertOnlyTheFloodIsRefused(server);
     }
+  }
+
+  @Test
+  void slowLeakInPartlyEmptyPagesIsRefusedBeforeCompactionsBecomeUrgent() throws Exception {
+    int quotaBytes = 2 << 20;
+    try (LocalServer server = start("--quota-backend-bytes=" + quotaBytes, "--quota-policy=fair")) {
+      assertThatThrownBy(() -> IntStream.range(0, 5_000).forEach(i -> leak(server, i)))
+          .hasMessageContaining("/team-a/ has filled the store");
+
+      assertThat(server.store().bytesInUse())
+          .isGreaterThan(
+              server.store().resources(ByteString.EMPTY, _ -> true).getResourcesList().stream()
+                      .mapToLong(Resource::getBytes)
+                      .sum()
+                  * 3
+                  / 2);
+      assertThat((double) server.store().bytesInUse() / quotaBytes).isBetween(0.78, 0.87);
+    }
+  }
+
+  /** Creates an object among renewals of a lease, and sometimes compacts. */
+  private static void leak(LocalServer server, int number) {
+    long revision = put(server, REPORT + number, "x".repeat(1_400)).join();
+    IntStream.range(0, 5).forEach(_ -> put(server, LEASE, "x".repeat(400)).join());
+    if (number % 10 == 0) {
+      compact(server, revision);
+      StoreInternals.measure(server.store());
+    }
+  }
+
+  private static void compact(LocalServer server, long revision) {
+    var _ =
+        KVGrpc.newBlockingStub(server.channel())
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
   }
 
   @Test
@@ -206,6 +251,9 @@ final class FairQuotaTest {
         // Together they take 3 % of the quota, which is more than the room that is left.
         IntStream.range(0, 400).forEach(i -> put(server, LEASE + i % 20, "x".repeat(500)).join());
         assertThat(put(server, LEASE + "-new", "x").join()).isPositive();
+        assertThat(
+                server.store().resources(ByteString.EMPTY, _ -> true).getQuota().getRefusedList())
+            .noneMatch(owner -> LEASE.startsWith(owner.getPrefix().toStringUtf8()));
         assertThat(server.store().bytesInUse()).isGreaterThan(QUOTA_BYTES);
       }
     }
@@ -240,7 +288,10 @@ final class FairQuotaTest {
       var leases = LeaseGrpc.newBlockingStub(server.channel());
       var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
       IntStream.range(0, 1_000).forEach(_ -> leases.leaseGrant(grant));
-      var _ = put(server, SECRETS + "large", "x".repeat(850_000)).join();
+      StoreInternals.measure(server.store());
+      for (int i = 0; server.store().bytesInUse() < 850_000; i++) {
+        var _ = put(server, SECRETS + i, "x".repeat(8_000)).join();
+      }
 
       assertThatThrownBy(() -> leases.leaseGrant(grant))
           .hasMessageContaining("1000 leases have filled the store");

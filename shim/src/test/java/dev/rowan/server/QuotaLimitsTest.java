@@ -133,6 +133,23 @@ final class QuotaLimitsTest {
   }
 
   @Test
+  void newLeasePassesAfterACleanupHasDoubledTheTenantsSize() {
+    IntStream.range(0, 85).forEach(i -> put(KEY + i, object("")));
+    IntStream.range(0, 85).forEach(i -> put(KEY + i, object(TERMINATING)));
+
+    assertThat(putsUntilRefused(KEY, object(""))).isZero();
+    assertThat(putsUntilRefused("/a/masterleases/10.0.0.1", "x")).isPositive();
+  }
+
+  @Test
+  void loopOverEncryptedObjectsIsRefusedAtThreeTimesTheLimit() {
+    String encrypted = "k8s:enc:aescbc:v1:key:" + "x".repeat(10_000);
+    IntStream.range(0, 31).forEach(i -> put(KEY + i % 10, encrypted));
+
+    assertThat(putsUntilRefused(KEY + 1, encrypted)).isZero();
+  }
+
+  @Test
   void newLeasesMayExceedALimitByAQuarter() {
     var _ = putsUntilRefused("/a/filler", "x".repeat(100));
 

@@ -11,6 +11,10 @@ public final class StoreInternals {
     return store.parts.sequencer;
   }
 
+  public static void measure(Store store) {
+    store.parts.size.measure();
+  }
+
   public static StoreState state(Store store) {
     return store.parts.state;
   }

@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public final class ResourceName {
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
-  private static final ByteString SERVICES = ByteString.copyFromUtf8("/registry/services/");
+  private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
   /** Most resources that are counted as a whole once there are too many parts. */
   static final int WHOLE_MAX = 1_000;
@@ -28,13 +28,20 @@ public final class ResourceName {
 
   /** Length of the resource's prefix, with its last slash; 0 if the key has no path. */
   public static int length(ByteString key) {
-    if (!key.startsWith(REGISTRY)) {
-      return afterSlash(key, 1);
-    }
-    int end = afterSlash(key, REGISTRY.size());
-    boolean group = end > 0 && (key.startsWith(SERVICES) || hasDot(key, REGISTRY.size(), end));
+    return key.startsWith(REGISTRY) ? lengthBelow(key, REGISTRY.size()) : afterSlash(key, 1);
+  }
+
+  /**
+   * The same for a key of a Kubernetes cluster.
+   *
+   * @param root the length of kube-apiserver's {@code --etcd-prefix}, with its last slash
+   */
+  public static int lengthBelow(ByteString key, int root) {
+    int end = afterSlash(key, root);
+    boolean group =
+        end > 0 && (hasDot(key, root, end) || key.substring(root, end).equals(SERVICES));
     int within = group ? afterSlash(key, end) : 0;
-    return within > 0 ? within : end > 0 ? end : REGISTRY.size();
+    return within > 0 ? within : end > 0 ? end : root;
   }
 
   /** Length of the prefix of the resource's part, such as a namespace; the resource's if none. */

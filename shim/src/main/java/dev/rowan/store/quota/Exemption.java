@@ -5,6 +5,8 @@ import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.store.index.KeyEntry;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,9 @@ enum Exemption {
 
   /** The update helps to remove an object, or makes it smaller. */
   CLEANUP,
+
+  /** The update of an encrypted object may be cleanup, as far as its size shows. */
+  ENCRYPTED,
 
   /** The put writes a small Kubernetes lease. */
   LEASE;
@@ -50,7 +55,7 @@ enum Exemption {
     if (isLease(put) && (before == null || before.changesKept() <= LEASE_REVISIONS_MAX)) {
       return LEASE;
     }
-    return before != null && !put.getIgnoreValue() && cleansUp(put, before, batch) ? CLEANUP : NONE;
+    return before != null && !put.getIgnoreValue() ? ofUpdate(put, before, batch) : NONE;
   }
 
   static boolean isLease(PutRequest put) {
@@ -58,22 +63,30 @@ enum Exemption {
         && LEASES.matcher(put.getKey().toStringUtf8()).find();
   }
 
-  private static boolean cleansUp(PutRequest put, KeyEntry before, FairQuota.Batch batch)
+  /** The resource of a put for which {@link #isLease} is true. */
+  static KeyOwner leasesOf(PutRequest put) {
+    Matcher resource = LEASES.matcher(put.getKey().toString(StandardCharsets.ISO_8859_1));
+    return new KeyOwner(put.getKey().substring(0, resource.find() ? resource.end() : 0), false);
+  }
+
+  private static Exemption ofUpdate(PutRequest put, KeyEntry before, FairQuota.Batch batch)
       throws LogException {
     long growth = FairQuota.bytes(put, before) - before.liveBytes();
     if (growth < 0) {
-      return true;
+      return CLEANUP;
     }
     KubernetesObject object =
         growth > TERMINATING_GROWTH_BYTES_MAX ? null : KubernetesObject.of(put.getValue());
     if (object == null) {
-      return false;
+      return NONE;
     }
+    boolean fewRevisions = before.changesKept() <= REVISIONS_MAX;
     if (object.encryption() != null) {
-      return growth <= ENCRYPTED_GROWTH_BYTES_MAX && before.changesKept() <= REVISIONS_MAX;
+      return growth <= ENCRYPTED_GROWTH_BYTES_MAX && fewRevisions ? ENCRYPTED : NONE;
     }
-    return object.isTerminating()
-        && (before.changesKept() <= REVISIONS_MAX || !isTerminating(batch.value(before)));
+    return object.isTerminating() && (fewRevisions || !isTerminating(batch.value(before)))
+        ? CLEANUP
+        : NONE;
   }
 
   private static boolean isTerminating(ByteString value) {

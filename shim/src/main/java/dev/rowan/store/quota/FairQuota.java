@@ -50,6 +50,12 @@ public final class FairQuota {
   /** Leases are a flood once they take this part of the quota, which is the size of the reserve. */
   private static final int LEASE_FLOOD_DIVISOR = 20;
 
+  /**
+   * The multiple of its limit that a prefix reaches if each object gets a deletion timestamp and
+   * then loses one of its finalizers.
+   */
+  private static final int CLEANUP_FACTOR = 3;
+
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
   private final KeyIndex index;
@@ -206,8 +212,7 @@ public final class FairQuota {
       if (put.getKey().startsWith(owner.prefix())) {
         long bytes = owner.bytes(view).kept();
         long excess = bytes + added.merge(owner, costBytes, Long::sum) - limit.getValue();
-        // A tenant needs its nodes and controllers to clean up.
-        if (excess > 0 && !(excess <= limit.getValue() / 4 && Exemption.isLease(put))) {
+        if (excess > 0 && !isNeededLease(put, excess, limit.getValue(), view)) {
           return new Refusals.OverLimit(owner, bytes, limit.getValue());
         }
       }
@@ -215,12 +220,19 @@ public final class FairQuota {
     return null;
   }
 
+  /** A tenant needs its nodes and controllers to clean up, also if that has exceeded its limit. */
+  private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
+    return Exemption.isLease(put)
+        && excess / CLEANUP_FACTOR <= limit
+        && Math.min(excess, Exemption.leasesOf(put).bytes(view).kept()) <= limit / 4;
+  }
+
   private Refusals.@Nullable Reason offence(PutRequest put, long usedBytes, KeyIndexView view) {
     Map<KeyOwner, Long> offenders = currentOffenders(usedBytes, view);
     if (offenders.isEmpty()) {
       return null;
     }
-    List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(put.getKey()).reversed());
+    List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(put.getKey(), view).reversed());
     if (offenders.containsKey(KeyOwner.STORE)
         && owners.getLast().bytes(view).kept() == 0
         && !Exemption.isLease(put)) {
@@ -250,21 +262,33 @@ public final class FairQuota {
                 + Math.abs(usedBytes - last.usedBytes)
                 + Math.abs(keptBytes - last.keptBytes)
             > 3 * quotaBytes / RESOLUTION) {
-      last = new Verdict(offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
+      last =
+          new Verdict(
+              offenders(view, Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
       verdict = last;
       admittedBytes = 0;
     }
     return last.offenders;
   }
 
-  private Map<KeyOwner, Long> offenders(Usage now, Usage since) {
+  private Map<KeyOwner, Long> offenders(KeyIndexView view, Usage now, Usage since) {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
-    return Offenders.find(
-        now,
-        since,
-        (long) (roomBytes * now.compressionSince(since)),
-        usedBytes >= Level.CROWDED.of(quotaBytes));
+    double compression = now.compressionSince(since);
+    if (usedBytes >= Level.CROWDED.of(quotaBytes)) {
+      // The flood that has come this far may not compress like an earlier one.
+      return Offenders.find(now, since, (long) (roomBytes * Math.min(1, compression)), true);
+    }
+    long indexRoomBytes = (long) (roomBytes * compression);
+    Map<KeyOwner, Long> found = Offenders.find(now, since, indexRoomBytes, false);
+    // Only rows that have survived a pruning lie in partly empty pages, so old revisions get all
+    // the room.
+    found
+        .entrySet()
+        .removeIf(each ->
+            each.getValue()
+                < Math.min(each.getKey().bytes(view).old(), roomBytes - indexRoomBytes));
+    return found;
   }
 
   /**
@@ -281,6 +305,11 @@ public final class FairQuota {
       Batch batch)
       throws LogException {
     Exemption exemption = Exemption.of(put, before, batch);
+    if (exemption == Exemption.ENCRYPTED
+        && reason instanceof Refusals.OverLimit over
+        && over.bytes() / CLEANUP_FACTOR >= over.limitBytes()) {
+      exemption = Exemption.NONE;
+    }
     boolean compacts = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
     boolean expectsRoom = expectsRoom(batch.view());
     boolean blamed = reason != null && !(exemption == Exemption.LEASE && isMinor(reason, before));
@@ -293,7 +322,7 @@ public final class FairQuota {
     Level end =
         switch (exemption) {
           case NONE -> blamed && compacts ? Level.CROWDED : Level.WRITES_END;
-          case CLEANUP -> compacts ? Level.CROWDED : Level.CLEANUP_ENDS;
+          case CLEANUP, ENCRYPTED -> compacts ? Level.CROWDED : Level.CLEANUP_ENDS;
           case LEASE -> blamed && compacts ? Level.CROWDED : Level.FULL;
         };
     // The rows of a large deletion can exceed the quota, and take longer to prune than a lease
@@ -332,8 +361,7 @@ public final class FairQuota {
 
   /** Whether a compaction would free enough to be worth its cost. Any thread. */
   boolean canMakeRoom(KeyIndexView view) {
-    KeyIndexView.Bytes bytes = view.bytes();
-    return bytes.old() > bytes.kept() / 64;
+    return view.bytes().old() > quotaBytes / 64;
   }
 
   private boolean expectsRoom(KeyIndexView view) {
@@ -351,9 +379,14 @@ public final class FairQuota {
     Usage since = baseline.committed();
     state.setFair(true).setFull(hasReached(Level.WRITES_END));
     if (since != null && hasReached(Level.NEAR)) {
-      for (KeyOwner owner : offenders(now, since).keySet()) {
-        state.addRefused(owner.message(owner.bytes(view).kept()));
-      }
+      offenders(view, now, since)
+          .forEach((owner, excess) -> {
+            KeyIndexView.Bytes bytes = owner.bytes(view);
+            // Ordinary churn passes, or only waits for a compaction.
+            if (bytes.old() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
+              state.addRefused(owner.message(bytes.kept()));
+            }
+          });
     }
     limits.forEach((owner, limitBytes) -> {
       QuotaOwner limited =

@@ -6,7 +6,6 @@ import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.ResourceName;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The keys to which bytes are charged: a resource, one of its namespaces, or a single key.
@@ -21,9 +20,17 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
   /** Bytes of a prefix in a message. gRPC limits the size of a status. */
   private static final int SHOWN_BYTES_MAX = 300;
 
+  /** Every Kubernetes cluster has this key below its {@code --etcd-prefix}. */
+  private static final ByteString CLUSTER_MARKER =
+      ByteString.copyFromUtf8("namespaces/kube-system");
+
+  /** Path elements of an {@code --etcd-prefix} that is recognised. */
+  private static final int ROOT_DEPTH_MAX = 3;
+
   /** The owners of a key, the widest first. A key without a resource belongs to {@link #STORE}. */
-  static List<KeyOwner> of(ByteString key) {
-    int resource = ResourceName.length(key);
+  static List<KeyOwner> of(ByteString key, KeyIndexView view) {
+    int root = rootLength(key, view);
+    int resource = resourceLength(key, root);
     int namespace = ResourceName.partLength(key, resource);
     var widest = new KeyOwner(key.substring(0, resource), false);
     var single = new KeyOwner(key, true);
@@ -31,15 +38,24 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
       return List.of(widest, new KeyOwner(key.substring(0, namespace), false), single);
     }
     // A key such as /registry/health has a prefix that contains other resources.
-    boolean containsOthers = ResourceName.length(widest.prefix.concat(DIRECTORY)) > resource;
+    boolean containsOthers = resourceLength(widest.prefix.concat(DIRECTORY), root) > resource;
     return List.of(containsOthers ? STORE : widest, single);
   }
 
-  /** The next wider owner; null for a resource and for the store. */
-  @Nullable KeyOwner parent() {
-    List<KeyOwner> owners = of(prefix);
-    int at = owners.indexOf(this);
-    return at <= 0 ? null : owners.get(at - 1);
+  /** The length of the prefix of the Kubernetes cluster that has a key; 0 if there is none. */
+  private static int rootLength(ByteString key, KeyIndexView view) {
+    int end = ResourceName.afterSlash(key, 1);
+    for (int depth = 0; depth < ROOT_DEPTH_MAX && end > 0; depth++) {
+      if (view.get(key.substring(0, end).concat(CLUSTER_MARKER).toByteArray()) != null) {
+        return end;
+      }
+      end = ResourceName.afterSlash(key, end);
+    }
+    return 0;
+  }
+
+  private static int resourceLength(ByteString key, int root) {
+    return root == 0 ? ResourceName.length(key) : ResourceName.lengthBelow(key, root);
   }
 
   KeyIndexView.Bytes bytes(KeyIndexView view) {

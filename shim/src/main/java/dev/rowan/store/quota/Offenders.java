@@ -44,7 +44,7 @@ final class Offenders {
     List<KeyOwner> resources = new ArrayList<>();
     for (KeyOwner owner : now.owners().keySet()) {
       offenders.growth.put(owner, now.bytes(owner) - baseline.bytes(owner));
-      KeyOwner parent = owner.parent();
+      KeyOwner parent = now.parent(owner);
       (parent == null ? resources : offenders.childrenOf(parent)).add(owner);
     }
     offenders.growth.put(KeyOwner.STORE, remainder(now) - remainder(baseline));
@@ -91,25 +91,34 @@ final class Offenders {
   private static long remainder(Usage usage) {
     long bytes = usage.bytes(KeyOwner.STORE);
     for (KeyOwner owner : usage.owners().keySet()) {
-      bytes -= owner.parent() == null && !owner.equals(KeyOwner.STORE) ? usage.bytes(owner) : 0;
+      bytes -=
+          usage.parent(owner) == null && !owner.equals(KeyOwner.STORE) ? usage.bytes(owner) : 0;
     }
     return bytes;
   }
 
-  /** Charges an owner's growth to the few owners below it that explain it, or else to itself. */
+  /**
+   * Charges an owner's growth to the few owners below it that explain it, or else to itself. If the
+   * rest of its growth still exceeds the room, that is charged in the same way.
+   */
   private void charge(KeyOwner owner, long excess) {
-    long largest = childrenOf(owner).stream().mapToLong(this::growthOf).max().orElse(0);
-    List<KeyOwner> culprits =
-        childrenOf(owner).stream().filter(child -> 2 * growthOf(child) >= largest).toList();
-    if (culprits.size() > CULPRITS_MAX || 2 * CULPRITS_MAX * largest < growthOf(owner)) {
-      found.put(owner, excess);
-      return;
-    }
-    culprits.forEach(culprit -> charge(culprit, excess));
-    long rest = growthOf(owner) - culprits.stream().mapToLong(this::growthOf).sum();
-    if (rest > roomBytes) {
-      found.put(owner, rest - roomBytes);
-    }
+    List<KeyOwner> others = new ArrayList<>(childrenOf(owner));
+    long rest = growthOf(owner);
+    int charged = 0;
+    do {
+      long restExcess = charged == 0 ? excess : rest - roomBytes;
+      long largest = others.stream().mapToLong(this::growthOf).max().orElse(0);
+      List<KeyOwner> culprits =
+          others.stream().filter(child -> 2 * growthOf(child) >= largest).toList();
+      charged += culprits.size();
+      if (charged > CULPRITS_MAX || 2 * CULPRITS_MAX * largest < rest) {
+        found.put(owner, restExcess);
+        return;
+      }
+      culprits.forEach(culprit -> charge(culprit, restExcess));
+      others.removeAll(culprits);
+      rest -= culprits.stream().mapToLong(this::growthOf).sum();
+    } while (rest > roomBytes);
   }
 
   private long growthOf(KeyOwner owner) {

@@ -139,7 +139,8 @@ public final class QuotaReport {
           now.owners().keySet().stream()
               .filter(owner ->
                   !owner.equals(above)
-                      && above.equals(Objects.requireNonNullElse(owner.parent(), KeyOwner.STORE)))
+                      && above.equals(
+                          Objects.requireNonNullElse(now.parent(owner), KeyOwner.STORE)))
               .max(Comparator.comparingLong(growth))
               .filter(owner ->
                   (top ? 8 : 2) * growth.applyAsLong(owner)

@@ -28,7 +28,9 @@ final class Refusals {
   private final Clock clock;
   private final Throttle logged = new Throttle(LOG_INTERVAL);
   private final AtomicLong count = new AtomicLong();
-  private final Map<KeyOwner, Last> lastOfLimits = new ConcurrentHashMap<>();
+
+  /** The last refusal of each owner that was refused lately. */
+  private final Map<KeyOwner, Last> recent = new ConcurrentHashMap<>();
 
   /** Why a write is refused. */
   sealed interface Reason {}
@@ -62,9 +64,27 @@ final class Refusals {
    */
   EtcdException refuse(Reason reason, boolean temporary) {
     if (reason instanceof OverLimit over) {
-      lastOfLimits.put(over.owner, new Last(over.bytes, clock.nanoTime()));
+      remember(over.owner, over.bytes);
+    } else if (reason instanceof Offence offence && !temporary) {
+      remember(offence.owner, Long.MAX_VALUE);
     }
     return EtcdError.NO_SPACE.exception().with(text(reason), temporary);
+  }
+
+  private void remember(KeyOwner owner, long bytes) {
+    if (recent.put(owner, new Last(bytes, clock.nanoTime())) == null) {
+      recent.values().removeIf(last -> !isRecent(last));
+    }
+  }
+
+  private boolean isRecent(Last last) {
+    return clock.since(last.nanos).compareTo(LOG_INTERVAL) <= 0;
+  }
+
+  /** Whether this instance has refused an owner in the last minute. */
+  boolean wasRefused(KeyOwner owner) {
+    Last last = recent.get(owner);
+    return last != null && isRecent(last);
   }
 
   void note(EtcdException refusal) {
@@ -111,9 +131,7 @@ final class Refusals {
 
   /** The size at which a limit refused a write in the last minute; the greatest number if none. */
   long refusedAtBytes(KeyOwner limited) {
-    Last last = lastOfLimits.get(limited);
-    return last == null || clock.since(last.nanos).compareTo(LOG_INTERVAL) > 0
-        ? Long.MAX_VALUE
-        : last.bytes;
+    Last last = recent.get(limited);
+    return last != null && isRecent(last) ? last.bytes : Long.MAX_VALUE;
   }
 }

@@ -8,6 +8,7 @@ import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes of the store and of its large owners at one moment. Immutable.
@@ -27,7 +28,7 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
     Map<KeyOwner, Long> owners = new HashMap<>(Map.of(KeyOwner.STORE, total));
     for (long offset = 0; offset < total; offset += step) {
       ByteString key = UnsafeByteOperations.unsafeWrap(view.entryAtByte(offset).key());
-      for (KeyOwner owner : KeyOwner.of(key)) {
+      for (KeyOwner owner : KeyOwner.of(key, view)) {
         if (owners.computeIfAbsent(owner, each -> each.bytes(view).kept()) < step) {
           break;
         }
@@ -42,14 +43,29 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
     return owners.getOrDefault(owner, 0L);
   }
 
+  /** The next wider owner; null for a resource and for the store. */
+  @Nullable KeyOwner parent(KeyOwner owner) {
+    ByteString prefix = owner.prefix();
+    for (int end = prefix.size() - (owner.singleKey() ? 0 : 1); end > 0; end--) {
+      if (prefix.byteAt(end - 1) == '/') {
+        var above = new KeyOwner(prefix.substring(0, end), false);
+        if (owners.containsKey(above)) {
+          return above;
+        }
+      }
+    }
+    return owner.singleKey() ? KeyOwner.STORE : null;
+  }
+
   /**
-   * The bytes of the index for each byte of the quota, at least 1. PostgreSQL compresses large
-   * values. A flood may compress worse than the rest, so the ratio of the growth counts too.
+   * The bytes of the index for each byte of the quota. PostgreSQL compresses large values. A flood
+   * may compress worse than the rest, so the ratio of the growth counts too. Over SQLite it is
+   * below 1, because pruning leaves pages partly empty.
    */
   double compressionSince(Usage earlier) {
-    double whole = (double) bytes(KeyOwner.STORE) / usedBytes;
+    double whole = (double) bytes(KeyOwner.STORE) / Math.max(1, usedBytes);
     double grown = bytes(KeyOwner.STORE) - earlier.bytes(KeyOwner.STORE);
-    return Math.max(1, Math.min(whole, grown / Math.max(1, usedBytes - earlier.usedBytes)));
+    return Math.min(whole, Math.max(1, grown / Math.max(1, usedBytes - earlier.usedBytes)));
   }
 
   ByteString encode() {

@@ -3,6 +3,7 @@ package dev.rowan.store.quota;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.store.index.KeyIndex;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,7 +20,8 @@ final class OffendersTest {
   private static Usage usage(Map<String, Integer> keys) {
     Map<KeyOwner, Long> owners = new HashMap<>();
     keys.forEach((key, bytes) -> {
-      Set<KeyOwner> all = new HashSet<>(KeyOwner.of(ByteString.copyFromUtf8(key)));
+      Set<KeyOwner> all =
+          new HashSet<>(KeyOwner.of(ByteString.copyFromUtf8(key), new KeyIndex().view()));
       all.add(KeyOwner.STORE);
       // A key that ends with * stands for many small ones.
       all.removeIf(owner -> owner.prefix().toStringUtf8().contains("*"));
@@ -36,6 +38,8 @@ final class OffendersTest {
           /r/a/*=11                                      |
           /r/a/*=13                                      | /r/a/
           /r/a/*=13 /r/b/*=3 /p/a/*=5                    | /r/a/
+          /r/a/*=27 /r/b/*=12 /r/c/*=1                   | /r/a/ /r/b/
+          /r/a/hot=27 /r/a/warm=13                       | /r/a/hot /r/a/warm
           /r/a/*=7 /r/b/*=6                              | /r/a/ /r/b/
           /r/a/*=3 /r/b/*=3 /r/c/*=3 /r/d/*=3 /r/e/*=3   | /r/
           /r/*/*=13                                      | /r/
