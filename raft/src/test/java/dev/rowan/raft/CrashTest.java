@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,8 +101,20 @@ class CrashTest {
     }
   }
 
-  private static boolean leads(RaftMember member) {
-    return member.status().leader();
+  /** Returns the entry's index. On a busy machine, the first leader may lose its office at once. */
+  private static long commitLastEntry(List<RaftMember> members) {
+    var attempts = new AtomicInteger();
+    return await()
+        .atMost(Cluster.PATIENCE)
+        .ignoreExceptions()
+        .until(
+            () -> {
+              RaftMember leader =
+                  members.stream().filter(each -> each.status().leader()).findFirst().orElseThrow();
+              ByteString entry = ByteString.copyFromUtf8("last-" + attempts.incrementAndGet());
+              return Cluster.get(leader.propose(entry)).index();
+            },
+            index -> index > 0);
   }
 
   private List<List<String>> reopened(int[] ports) throws Exception {
@@ -118,9 +131,7 @@ class CrashTest {
                 (term, leader) -> {},
                 new Asked(id)));
       }
-      await().atMost(Cluster.PATIENCE).until(() -> members.stream().anyMatch(CrashTest::leads));
-      RaftMember leader = members.stream().filter(CrashTest::leads).findFirst().orElseThrow();
-      long last = Cluster.get(leader.propose(ByteString.copyFromUtf8("last"))).index();
+      long last = commitLastEntry(members);
       await()
           .atMost(Cluster.PATIENCE)
           .until(() -> ledgers.stream().allMatch(ledger -> ledger.position().index() >= last));
