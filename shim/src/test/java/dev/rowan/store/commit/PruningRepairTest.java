@@ -2,15 +2,18 @@ package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.harness.Suite;
 import dev.rowan.store.host.Host;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
@@ -42,6 +45,36 @@ class PruningRepairTest {
     return store;
   }
 
+  /** A repair whose steps wait until they are released. */
+  private PruningRepair repair(SmallStore store, CompletableFuture<Boolean> released) {
+    Host host = SmallStore.host();
+    return new PruningRepair(
+        store.log,
+        store.state,
+        new RowRemoval(store.log, store.state, host.metrics()),
+        serverChanges::get,
+        step -> {
+          var _ = released.join();
+          return SmallStore.await(store.sequencer.runBetweenBatches(step));
+        },
+        host);
+  }
+
+  @Test
+  @Suite.Ci
+  void historyReadIsRefusedWhileTheRepairIsBlocked() throws LogException {
+    try (SmallStore store = storeWithLostPruning()) {
+      var released = new CompletableFuture<Boolean>();
+      PruningRepair repair = repair(store, released);
+      serverChanges.incrementAndGet();
+
+      assertThatThrownBy(repair::await).hasMessageContaining("after a failover");
+
+      released.complete(true);
+      await().untilAsserted(() -> assertThatCode(repair::await).doesNotThrowAnyException());
+    }
+  }
+
   @Test
   void forgottenRowsEndAtTheNextChangeOfTheirKey() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
@@ -58,15 +91,7 @@ class PruningRepairTest {
   @Test
   void historyReadRepeatsALostPruningAfterAChangeOfTheServer() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
-      Host host = SmallStore.host();
-      var repair =
-          new PruningRepair(
-              store.log,
-              store.state,
-              new RowRemoval(store.log, store.state, host.metrics()),
-              serverChanges::get,
-              step -> SmallStore.await(store.sequencer.runBetweenBatches(step)),
-              host);
+      PruningRepair repair = repair(store, CompletableFuture.completedFuture(true));
       serverChanges.incrementAndGet();
 
       await().untilAsserted(() -> assertThatCode(repair::await).doesNotThrowAnyException());
