@@ -99,15 +99,7 @@ final class Backlog {
 
   /** As {@link #poll}, without a time limit. */
   Queued take() throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      while (queue.size() == 0) {
-        added.await();
-      }
-      return Objects.requireNonNull(queue.poll());
-    } finally {
-      lock.unlock();
-    }
+    return Objects.requireNonNull(poll(Duration.ofNanos(Long.MAX_VALUE)));
   }
 
   /** Waits for more commands after the first, at most half as long as the last batch took. */
