@@ -15,6 +15,10 @@ public final class StoreInternals {
     store.parts.size.measure();
   }
 
+  public static long quotaRefusals(Store store) {
+    return store.parts.quotaReport.refused();
+  }
+
   public static StoreState state(Store store) {
     return store.parts.state;
   }

@@ -18,8 +18,11 @@ import org.jspecify.annotations.Nullable;
 enum Exemption {
   NONE,
 
-  /** The update helps to remove an object, or makes it smaller. */
-  CLEANUP,
+  /** The update makes an object smaller, as the removal of a finalizer does. */
+  SHRINKS,
+
+  /** The update sets an object's deletion timestamp, or changes an object that has one. */
+  TERMINATES,
 
   /** The update of an encrypted object may be cleanup, as far as its size shows. */
   ENCRYPTED,
@@ -73,7 +76,7 @@ enum Exemption {
       throws LogException {
     long growth = FairQuota.bytes(put, before) - before.liveBytes();
     if (growth < 0) {
-      return CLEANUP;
+      return SHRINKS;
     }
     KubernetesObject object =
         growth > TERMINATING_GROWTH_BYTES_MAX ? null : KubernetesObject.of(put.getValue());
@@ -85,7 +88,7 @@ enum Exemption {
       return growth <= ENCRYPTED_GROWTH_BYTES_MAX && fewRevisions ? ENCRYPTED : NONE;
     }
     return object.isTerminating() && (fewRevisions || !isTerminating(batch.value(before)))
-        ? CLEANUP
+        ? TERMINATES
         : NONE;
   }
 

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -310,26 +309,25 @@ public final class FairQuota {
         && over.bytes() / CLEANUP_FACTOR >= over.limitBytes()) {
       exemption = Exemption.NONE;
     }
+    Refusals.Reason blame = exemption == Exemption.LEASE && isMinor(reason, before) ? null : reason;
     boolean compacts = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
-    boolean expectsRoom = expectsRoom(batch.view());
-    boolean blamed = reason != null && !(exemption == Exemption.LEASE && isMinor(reason, before));
-    if (blamed && (exemption == Exemption.NONE || before == null)) {
-      boolean compactable = reason instanceof Refusals.Offence offence && offence.inOldRevisions();
+    if (blame != null && (exemption == Exemption.NONE || before == null)) {
+      boolean compactable = blame instanceof Refusals.Offence offence && offence.inOldRevisions();
       if (!compactable || !isChurn(before)) {
-        throw refusals.refuse(Objects.requireNonNull(reason), compacts && compactable);
+        throw refusals.refuse(blame, compacts && compactable);
       }
     }
-    Level end =
-        switch (exemption) {
-          case NONE -> blamed && compacts ? Level.CROWDED : Level.WRITES_END;
-          case CLEANUP, ENCRYPTED -> compacts ? Level.CROWDED : Level.CLEANUP_ENDS;
-          case LEASE -> blamed && compacts ? Level.CROWDED : Level.FULL;
-        };
+    Allowance allowance = Allowance.of(exemption, blame);
+    boolean expectsRoom = expectsRoom(batch.view());
     // The rows of a large deletion can exceed the quota, and take longer to prune than a lease
     // lasts.
-    boolean cannotWait = exemption == Exemption.LEASE && !blamed && expectsRoom;
-    if (usedBytes >= end.of(quotaBytes) && !cannotWait) {
-      throw refusals.refuse(new Refusals.Full(), expectsRoom || exemption != Exemption.NONE);
+    boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
+    if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
+      throw refusals.refuse(
+          allowance.isOffendersCleanup() && blame instanceof Refusals.Offence offence
+              ? new Refusals.Cleanup(offence.owner())
+              : new Refusals.Full(),
+          expectsRoom || exemption != Exemption.NONE);
     }
   }
 
@@ -337,7 +335,7 @@ public final class FairQuota {
    * Whether an offence is no more than the usual renewals of leases. These exceed the remaining
    * room as soon as another owner has left little of it.
    */
-  private boolean isMinor(Refusals.Reason reason, @Nullable KeyEntry before) {
+  private boolean isMinor(Refusals.@Nullable Reason reason, @Nullable KeyEntry before) {
     Usage since = baseline.current();
     return since != null
         && reason instanceof Refusals.Offence offence

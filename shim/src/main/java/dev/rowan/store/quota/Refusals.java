@@ -46,6 +46,9 @@ final class Refusals {
   /** The write would exceed a limit of {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
+  /** An offender's exempt updates have used up their part of the room. */
+  record Cleanup(KeyOwner owner) implements Reason {}
+
   /** etcd leases, which have no owner, have filled the store. */
   record Leases(int count) implements Reason {}
 
@@ -110,6 +113,9 @@ final class Refusals {
       case OverLimit(var owner, long bytes, long limitBytes) ->
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case Cleanup(var owner) ->
+          "%s has filled the store up to its reserve, and has no room left for updates (quota %s). Remove the finalizers of its terminating objects, or raise --quota-backend-bytes"
+              .formatted(owner.text(), size(quotaBytes));
       case Leases(int leases) ->
           "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
               .formatted(leases);

@@ -1,0 +1,118 @@
+package dev.rowan.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rowan.harness.Seed;
+import dev.rowan.harness.Suite;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.store.StoreInternals;
+import dev.rowan.store.commit.SmallStore;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The exempt updates of a refused owner never take the reserve of the others. */
+@Suite.Ci
+final class FloodCleanupTest {
+  private static final int QUOTA_BYTES = 4 << 20;
+  private static final String OWNER = "/registry/example.com/reports/team-a/";
+  private static final String NO_ROOM =
+      OWNER + " has filled the store up to its reserve, and has no room";
+  private static final String TERMINATING = "\"deletionTimestamp\":\"2030-01-01T00:00:00Z\",";
+
+  private LocalServer server;
+  private KVGrpc.KVBlockingStub kv;
+
+  @BeforeEach
+  void start(@TempDir Path folder) throws Exception {
+    server =
+        LocalServer.single(
+            List.of(
+                "--data-dir=" + folder,
+                "--unsafe-no-fsync",
+                "--quota-policy=fair",
+                "--quota-backend-bytes=" + QUOTA_BYTES),
+            SmallStore.host());
+    kv = KVGrpc.newBlockingStub(server.channel());
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  /** Rewriting small objects in another order than they were created in leaves gaps in pages. */
+  @Test
+  void deletionWhoseFinalizersStayLeavesTheReserveAndContinuesOnceTheyAreRemoved() {
+    List<String> keys = flood(object("", 1_000));
+    List<String> terminating = new ArrayList<>();
+
+    assertThatThrownBy(() ->
+            keys.forEach(key -> {
+              put(key, object(TERMINATING, 1_000));
+              terminating.add(key);
+            }))
+        .hasMessageContaining(NO_ROOM);
+
+    assertThat(StoreInternals.quotaRefusals(server.store())).isEqualTo(2);
+    assertOthersCanWrite();
+    put(terminating.getFirst(), object(TERMINATING, 980));
+    terminating.forEach(key -> kv.deleteRange(SmallStore.deletion(key)));
+    for (String key : keys.subList(terminating.size(), keys.size())) {
+      put(key, object(TERMINATING, 1_000));
+      var _ = kv.deleteRange(SmallStore.deletion(key));
+    }
+    assertOthersCanWrite();
+  }
+
+  @Test
+  void encryptedObjectsThatKeepGrowingLeaveTheReserve() {
+    List<String> keys = flood(encrypted(250));
+
+    assertThatThrownBy(() -> keys.forEach(key -> put(key, encrypted(500))))
+        .hasMessageContaining(NO_ROOM);
+
+    assertOthersCanWrite();
+  }
+
+  /** Creates objects until their owner is refused, and returns their keys in a random order. */
+  private List<String> flood(String value) {
+    List<String> keys = new ArrayList<>();
+    try {
+      while (true) {
+        put(OWNER + keys.size(), value);
+        keys.add(OWNER + keys.size());
+      }
+    } catch (StatusRuntimeException e) {
+      assertThat(e).hasMessageContaining(OWNER + " has filled the store");
+    }
+    Collections.shuffle(keys, new Random(Seed.get()));
+    return keys;
+  }
+
+  private void assertOthersCanWrite() {
+    IntStream.range(0, 20).forEach(i -> put("/registry/configmaps/shop/" + i, object("", 1_000)));
+  }
+
+  private static String object(String metadata, int padding) {
+    return "{\"apiVersion\":\"v1\",\"kind\":\"Report\",\"metadata\":{%s\"name\":\"r\"},\"spec\":\"%s\"}"
+        .formatted(metadata, "x".repeat(padding));
+  }
+
+  private static String encrypted(int bytes) {
+    return "k8s:enc:aesgcm:v1:key:" + "?".repeat(bytes);
+  }
+
+  private void put(String key, String value) {
+    var _ = kv.put(SmallStore.request(key, value).build());
+  }
+}
