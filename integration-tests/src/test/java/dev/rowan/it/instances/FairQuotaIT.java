@@ -1,6 +1,7 @@
 package dev.rowan.it.instances;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -22,6 +23,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** All instances and members refuse the same flood, also after a restart, and recover together. */
@@ -52,6 +54,33 @@ final class FairQuotaIT {
   @Suite.Databases
   void instancesOverMariaDbAgree() {
     overInstances(MariaDbServer.shared().newDatabase());
+  }
+
+  @Test
+  void instanceThatDoesNotLeadAdmitsALimitedPrefixSoonAfterACompaction() {
+    String endpoint = PostgresServer.shared().newDatabase();
+    String[] flags = {"--quota-policy=fair", "--quota-limits=" + REPORTS + "=1MiB"};
+    try (Server _ = Embedded.over(endpoint, flags);
+        Server second = Embedded.over(endpoint, flags);
+        Client client = second.client()) {
+      assertThatThrownBy(() ->
+              IntStream.range(0, 20).forEach(_ -> put(client, REPORTS + 0, report(false))))
+          .hasMessageContaining("would exceed the limit");
+
+      compact(client);
+
+      // Without a reason to hurry, it would leave the pruning to the leader for a minute.
+      await()
+          .atMost(Duration.ofSeconds(45))
+          .ignoreExceptions()
+          .untilAsserted(() -> put(client, REPORTS + 0, report(false)));
+    }
+  }
+
+  private static void compact(Client client) {
+    long revision =
+        client.maintenance().status(StatusRequest.getDefaultInstance()).getHeader().getRevision();
+    var _ = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
   private void overInstances(String endpoint) {
@@ -97,13 +126,7 @@ final class FairQuotaIT {
                           .build());
         }
         put(other, LEASE, "renewed");
-        long revision =
-            other
-                .maintenance()
-                .status(StatusRequest.getDefaultInstance())
-                .getHeader()
-                .getRevision();
-        var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        compact(other);
         await()
             .atMost(Duration.ofMinutes(1))
             .ignoreExceptions()

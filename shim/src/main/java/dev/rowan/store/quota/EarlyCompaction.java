@@ -79,16 +79,15 @@ public final class EarlyCompaction {
   public Duration step(boolean leads) {
     KeyIndexView view = index.view();
     note(view);
-    if (!quota.hasReached(Level.NEAR)) {
-      return PERIOD;
+    boolean near = quota.hasReached(Level.NEAR);
+    // A limit causes no compaction, but its rows count until this instance has pruned them.
+    if (!busy && (near || quota.refusesForALimit())) {
+      makeRoom(view, near && leads);
     }
-    if (!busy) {
-      makeRoom(view, leads);
-    }
-    return NEAR_PERIOD;
+    return near ? NEAR_PERIOD : PERIOD;
   }
 
-  private void makeRoom(KeyIndexView view, boolean leads) {
+  private void makeRoom(KeyIndexView view, boolean mayCompact) {
     if (view.compactRevision() != prunedTo) {
       prunedTo = view.compactRevision();
       busy = true;
@@ -99,7 +98,7 @@ public final class EarlyCompaction {
         }
         busy = false;
       });
-    } else if (leads && quota.canMakeRoom(view)) {
+    } else if (mayCompact && quota.canMakeRoom(view)) {
       long revision = dueRevision();
       if (revision > view.compactRevision()) {
         compact(revision);

@@ -366,6 +366,11 @@ public final class FairQuota {
     return canMakeRoom(view) || shrinking.getAsBoolean();
   }
 
+  /** Whether this instance has refused a write below a limited prefix lately. Any thread. */
+  boolean refusesForALimit() {
+    return limits.keySet().stream().anyMatch(refusals::wasRefused);
+  }
+
   /** Whether the published store has reached a level. Any thread. */
   boolean hasReached(Level level) {
     return bytesInUse.getAsLong() >= level.of(quotaBytes);
