@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
-import dev.rowan.proto.rowanpb.Resource;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -187,20 +188,40 @@ final class FairQuotaTest {
   }
 
   @Test
-  void slowLeakInPartlyEmptyPagesIsRefusedBeforeCompactionsBecomeUrgent() throws Exception {
+  void slowLeakIsRefusedBeforeCompactionsBecomeUrgent() throws Exception {
     int quotaBytes = 2 << 20;
     try (LocalServer server = start("--quota-backend-bytes=" + quotaBytes, "--quota-policy=fair")) {
       assertThatThrownBy(() -> IntStream.range(0, 5_000).forEach(i -> leak(server, i)))
           .hasMessageContaining("/team-a/ has filled the store");
 
-      assertThat(server.store().bytesInUse())
-          .isGreaterThan(
-              server.store().resources(ByteString.EMPTY, _ -> true).getResourcesList().stream()
-                      .mapToLong(Resource::getBytes)
-                      .sum()
-                  * 3
-                  / 2);
       assertThat((double) server.store().bytesInUse() / quotaBytes).isBetween(0.78, 0.87);
+    }
+  }
+
+  /** Rewrites in a random order leave gaps in SQLite's pages, which no compaction frees. */
+  @Suite.Ci
+  @ParameterizedTest
+  @ValueSource(ints = {500, 1_000})
+  void loopOverManySmallObjectsIsRefusedAndOthersAreNot(int valueBytes) throws Exception {
+    int quotaBytes = 2 << 20;
+    String value = "x".repeat(valueBytes);
+    int objects = (int) (0.64 * quotaBytes / (valueBytes + 100));
+    var random = new Random(Seed.get());
+    try (LocalServer server = start("--quota-backend-bytes=" + quotaBytes, "--quota-policy=fair")) {
+      IntStream.range(0, objects).forEach(i -> put(server, REPORT + i, value).join());
+
+      assertThatThrownBy(() -> {
+            for (int i = 0; i < 2 * objects; i++) {
+              var _ = put(server, REPORT + random.nextInt(objects), value).join();
+              if (i < objects && i % (objects / 10) == 0) {
+                compact(server, server.store().view().revision());
+                StoreInternals.measure(server.store());
+              }
+            }
+          })
+          .hasMessageContaining("/team-a/ has filled the store");
+
+      assertThat(put(server, PODS + "new", value).join()).isPositive();
     }
   }
 

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The exempt updates of a refused owner never take the reserve of the others. */
-@Suite.Ci
+@Suite.Clients
 final class FloodCleanupTest {
-  private static final int QUOTA_BYTES = 4 << 20;
+  private static final int QUOTA_BYTES = 2 << 20;
   private static final String OWNER = "/registry/example.com/reports/team-a/";
   private static final String NO_ROOM =
       OWNER + " has filled the store up to its reserve, and has no room";
@@ -50,25 +50,24 @@ final class FloodCleanupTest {
     server.close();
   }
 
-  /** Rewriting small objects in another order than they were created in leaves gaps in pages. */
   @Test
   void deletionWhoseFinalizersStayLeavesTheReserveAndContinuesOnceTheyAreRemoved() {
-    List<String> keys = flood(object("", 1_000));
+    List<String> keys = flood(object("", 20));
     List<String> terminating = new ArrayList<>();
 
     assertThatThrownBy(() ->
             keys.forEach(key -> {
-              put(key, object(TERMINATING, 1_000));
+              put(key, object(TERMINATING, 20));
               terminating.add(key);
             }))
         .hasMessageContaining(NO_ROOM);
 
     assertThat(StoreInternals.quotaRefusals(server.store())).isEqualTo(2);
     assertOthersCanWrite();
-    put(terminating.getFirst(), object(TERMINATING, 980));
+    put(terminating.getFirst(), object(TERMINATING, 0));
     terminating.forEach(key -> kv.deleteRange(SmallStore.deletion(key)));
     for (String key : keys.subList(terminating.size(), keys.size())) {
-      put(key, object(TERMINATING, 1_000));
+      put(key, object(TERMINATING, 20));
       var _ = kv.deleteRange(SmallStore.deletion(key));
     }
     assertOthersCanWrite();
@@ -100,7 +99,7 @@ final class FloodCleanupTest {
   }
 
   private void assertOthersCanWrite() {
-    IntStream.range(0, 20).forEach(i -> put("/registry/configmaps/shop/" + i, object("", 1_000)));
+    IntStream.range(0, 10).forEach(i -> put("/registry/configmaps/shop/" + i, object("", 1_000)));
   }
 
   private static String object(String metadata, int padding) {

@@ -25,6 +25,12 @@ public final class StoreSize {
   /** The longest delay until changes by pruning and by other instances show. */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
+  /**
+   * SQLite merges pages that are less than a third full. The fair policy doesn't count smaller gaps,
+   * because they belong to no owner and no compaction frees them.
+   */
+  private static final int SPARSEST_PAGES = 3;
+
   private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
 
   private final LogUpkeep revisionLog;
@@ -36,8 +42,8 @@ public final class StoreSize {
   /**
    * Measures the size for the first time.
    *
-   * @param rowBytes the bytes of the rows in memory, which correct a database server's lagging
-   *     estimate. The fair quota policy needs that; null for the database's figure alone
+   * @param rowBytes the bytes of the rows in the index, which the fair quota policy counts instead
+   *     of the database's figure; null for that figure alone
    */
   public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes) throws LogException {
     this.revisionLog = revisionLog;
@@ -62,7 +68,7 @@ public final class StoreSize {
       return bytesInUse;
     }
     return switch (revisionLog.sizing()) {
-      case EXACT -> bytesInUse;
+      case EXACT -> Math.max(rowBytes.getAsLong(), bytesInUse / SPARSEST_PAGES);
       case ESTIMATED -> Math.max(1, rowBytes.getAsLong());
       case COMPRESSED -> Math.clamp(rowBytes.getAsLong(), 1, bytesInUse);
     };

@@ -16,10 +16,7 @@ enum Allowance {
   /** An exempt update that doesn't shrink its object, by an owner with too many live bytes. */
   OFFENDER_GROWS(Level.CROWDED, Level.OFFENDER_GROWTH_ENDS),
 
-  /** An update of such an owner that shrinks its object. It still leaves a gap in a SQLite page. */
-  OFFENDER_SHRINKS(Level.CROWDED, Level.OFFENDER_ENDS),
-
-  /** An exempt update of any other owner. */
+  /** Any other exempt update. */
   CLEANUP(Level.CROWDED, Level.CLEANUP_ENDS),
 
   /** The renewal of a Lease object, if renewals are a flood. */
@@ -44,7 +41,7 @@ enum Allowance {
     return switch (exemption) {
       case NONE -> blame == null ? ORDINARY : CHURN;
       case TERMINATES, ENCRYPTED -> holdsTooMuch ? OFFENDER_GROWS : CLEANUP;
-      case SHRINKS -> holdsTooMuch ? OFFENDER_SHRINKS : CLEANUP;
+      case SHRINKS -> CLEANUP;
       case LEASE -> blame == null ? LEASE : OFFENDER_RENEWS;
     };
   }
@@ -56,9 +53,5 @@ enum Allowance {
    */
   Level end(boolean compacting) {
     return compacting ? whileCompacting : otherwise;
-  }
-
-  boolean isOffendersCleanup() {
-    return this == OFFENDER_GROWS || this == OFFENDER_SHRINKS;
   }
 }

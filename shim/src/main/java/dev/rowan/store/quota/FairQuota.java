@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * each command, so the decision includes all earlier writes of every instance. Runs on the
  * sequencer's thread, unless a method says otherwise.
  *
- * <p>The {@link Level}s are shares of the database's own size. The owners' bytes come from the key
- * index, which doesn't know of compression.
+ * <p>The owners' bytes come from the key index. So does the store's size, of which the {@link
+ * Level}s are shares, unless the database compresses values.
  */
 public final class FairQuota {
   /** kube-apiserver compacts only after it has written this key. */
@@ -263,31 +263,20 @@ public final class FairQuota {
             > 3 * quotaBytes / RESOLUTION) {
       last =
           new Verdict(
-              offenders(view, Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
+              offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
       verdict = last;
       admittedBytes = 0;
     }
     return last.offenders;
   }
 
-  private Map<KeyOwner, Long> offenders(KeyIndexView view, Usage now, Usage since) {
+  private Map<KeyOwner, Long> offenders(Usage now, Usage since) {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
-    double compression = now.compressionSince(since);
-    if (usedBytes >= Level.CROWDED.of(quotaBytes)) {
-      // The flood that has come this far may not compress like an earlier one.
-      return Offenders.find(now, since, (long) (roomBytes * Math.min(1, compression)), true);
-    }
-    long indexRoomBytes = (long) (roomBytes * compression);
-    Map<KeyOwner, Long> found = Offenders.find(now, since, indexRoomBytes, false);
-    // Only rows that have survived a pruning lie in partly empty pages, so old revisions get all
-    // the room.
-    found
-        .entrySet()
-        .removeIf(each ->
-            each.getValue()
-                < Math.min(each.getKey().bytes(view).old(), roomBytes - indexRoomBytes));
-    return found;
+    boolean crowded = usedBytes >= Level.CROWDED.of(quotaBytes);
+    // A flood that has come this far may not compress like an earlier one.
+    double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
+    return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
   }
 
   /**
@@ -324,7 +313,7 @@ public final class FairQuota {
     boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
     if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
-          allowance.isOffendersCleanup() && blame instanceof Refusals.Offence offence
+          allowance == Allowance.OFFENDER_GROWS && blame instanceof Refusals.Offence offence
               ? new Refusals.Cleanup(offence.owner())
               : new Refusals.Full(),
           expectsRoom || exemption != Exemption.NONE);
@@ -382,7 +371,7 @@ public final class FairQuota {
     Usage since = baseline.committed();
     state.setFair(true).setFull(hasReached(Level.WRITES_END));
     if (since != null && hasReached(Level.NEAR)) {
-      offenders(view, now, since)
+      offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
             // Ordinary churn passes, or only waits for a compaction.

@@ -25,14 +25,11 @@ enum Level {
    */
   CROWDED(0.9),
 
-  /** An offender's objects get no more deletion timestamps, until some of them are gone. */
-  OFFENDER_GROWTH_ENDS(0.92),
-
   /**
-   * An offender can only delete. The distance to the next level exceeds the old revisions for which
-   * a compaction waits.
+   * An offender's objects get no more deletion timestamps, until some of them are gone. The distance
+   * to the next level exceeds the old revisions for which a compaction waits.
    */
-  OFFENDER_ENDS(0.93),
+  OFFENDER_GROWTH_ENDS(0.93),
 
   /** Ordinary writes are refused. */
   WRITES_END(0.95),

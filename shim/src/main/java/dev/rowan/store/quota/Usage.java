@@ -59,8 +59,7 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
 
   /**
    * The bytes of the index for each byte of the quota. PostgreSQL compresses large values. A flood
-   * may compress worse than the rest, so the ratio of the growth counts too. Over SQLite it is
-   * below 1, because pruning leaves pages partly empty.
+   * may compress worse than the rest, so the ratio of the growth counts too.
    */
   double compressionSince(Usage earlier) {
     double whole = (double) bytes(KeyOwner.STORE) / Math.max(1, usedBytes);
