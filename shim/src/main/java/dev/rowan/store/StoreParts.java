@@ -168,7 +168,8 @@ final class StoreParts {
                 host.clock())
             : null;
     sequencer = new Sequencer(log, state, failover, fair, identity, timeout, host);
-    quotaReport = new QuotaReport(config.quota(), fair, index, size::bytesInUse, host.clock());
+    quotaReport =
+        new QuotaReport(config.quota(), fair, this::owns, index, size::bytesInUse, host.clock());
     earlyCompaction =
         fair == null
             ? null

@@ -292,6 +292,18 @@ class FollowerTest {
     assertThat(follower().put("a", "1")).isEqualTo(2);
   }
 
+  @Test
+  void prefixBeyondItsLimitIsNotReportedAsRefusedBeforeTheSwitch() throws Exception {
+    var _ = source();
+    Running follower = follower("--quota-policy=fair", "--quota-limits=/t/=1KiB");
+
+    var _ = follower.put("/t/a", "x".repeat(2_000));
+
+    assertThat(page(follower, "/metrics"))
+        .contains("rowan_quota_limit_used_bytes{")
+        .doesNotContain("rowan_quota_refused_owners{");
+  }
+
   private static void enableAuthentication(Running server) {
     var auth = AuthGrpc.newBlockingStub(server.channel);
     var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());

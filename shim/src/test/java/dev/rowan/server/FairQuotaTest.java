@@ -210,15 +210,16 @@ final class FairQuotaTest {
     try (LocalServer server = start("--quota-backend-bytes=" + quotaBytes, "--quota-policy=fair")) {
       IntStream.range(0, objects).forEach(i -> put(server, REPORT + i, value).join());
 
-      assertThatThrownBy(() -> {
-            for (int i = 0; i < 2 * objects; i++) {
-              var _ = put(server, REPORT + random.nextInt(objects), value).join();
-              if (i < objects && i % (objects / 10) == 0) {
-                compact(server, server.store().view().revision());
-                StoreInternals.measure(server.store());
-              }
-            }
-          })
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 2 * objects; i++) {
+                  var _ = put(server, REPORT + random.nextInt(objects), value).join();
+                  if (i < objects && i % (objects / 10) == 0) {
+                    compact(server, server.store().view().revision());
+                    StoreInternals.measure(server.store());
+                  }
+                }
+              })
           .hasMessageContaining("/team-a/ has filled the store");
 
       assertThat(put(server, PODS + "new", value).join()).isPositive();

@@ -63,8 +63,8 @@ final class FairQuotaIT {
     try (Server _ = Embedded.over(endpoint, flags);
         Server second = Embedded.over(endpoint, flags);
         Client client = second.client()) {
-      assertThatThrownBy(() ->
-              IntStream.range(0, 20).forEach(_ -> put(client, REPORTS + 0, report(false))))
+      assertThatThrownBy(
+              () -> IntStream.range(0, 20).forEach(_ -> put(client, REPORTS + 0, report(false))))
           .hasMessageContaining("would exceed the limit");
 
       compact(client);

@@ -26,8 +26,8 @@ public final class StoreSize {
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
   /**
-   * SQLite merges pages that are less than a third full. The fair policy doesn't count smaller gaps,
-   * because they belong to no owner and no compaction frees them.
+   * SQLite merges pages that are less than a third full. The fair policy doesn't count smaller
+   * gaps, because they belong to no owner and no compaction frees them.
    */
   private static final int SPARSEST_PAGES = 3;
 

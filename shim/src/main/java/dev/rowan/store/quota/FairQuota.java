@@ -261,9 +261,7 @@ public final class FairQuota {
                 + Math.abs(usedBytes - last.usedBytes)
                 + Math.abs(keptBytes - last.keptBytes)
             > 3 * quotaBytes / RESOLUTION) {
-      last =
-          new Verdict(
-              offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
+      last = new Verdict(offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
       verdict = last;
       admittedBytes = 0;
     }

@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -32,6 +33,7 @@ public final class QuotaReport {
 
   private final long quotaBytes;
   private final @Nullable FairQuota fair;
+  private final BooleanSupplier enforced;
   private final KeyIndex index;
   private final LongSupplier bytesInUse;
   private final Clock clock;
@@ -45,15 +47,18 @@ public final class QuotaReport {
    * Takes the first sample.
    *
    * @param fair null with another policy
+   * @param enforced false while another store decides the writes
    */
   public QuotaReport(
       long quotaBytes,
       @Nullable FairQuota fair,
+      BooleanSupplier enforced,
       KeyIndex index,
       LongSupplier bytesInUse,
       Clock clock) {
     this.quotaBytes = quotaBytes;
     this.fair = fair;
+    this.enforced = enforced;
     this.index = index;
     this.bytesInUse = bytesInUse;
     this.clock = clock;
@@ -77,6 +82,9 @@ public final class QuotaReport {
     Usage now = usage();
     if (fair != null) {
       fair.report(now, state);
+    }
+    if (!enforced.getAsBoolean()) {
+      state.clearRefused().clearFull();
     }
     addGrowth(now, state);
     return state.build();

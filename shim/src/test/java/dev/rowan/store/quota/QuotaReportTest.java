@@ -18,7 +18,8 @@ final class QuotaReportTest {
   private long revision = 1;
   private long nanos;
   private final QuotaReport report =
-      new QuotaReport(1_000 * MB, null, index, () -> index.view().bytes().kept(), () -> nanos);
+      new QuotaReport(
+          1_000 * MB, null, () -> true, index, () -> index.view().bytes().kept(), () -> nanos);
 
   private void put(String key, int valueBytes) {
     index.put(key.getBytes(StandardCharsets.UTF_8), RowId.first(++revision), 0, valueBytes);
