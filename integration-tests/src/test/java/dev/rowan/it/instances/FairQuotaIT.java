@@ -17,6 +17,7 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import dev.rowan.proto.rowanpb.Resource;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -24,6 +25,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** All instances and members refuse the same flood, also after a restart, and recover together. */
@@ -60,20 +62,20 @@ final class FairQuotaIT {
   void instanceThatDoesNotLeadAdmitsALimitedPrefixSoonAfterACompaction() {
     String endpoint = PostgresServer.shared().newDatabase();
     String[] flags = {"--quota-policy=fair", "--quota-limits=" + REPORTS + "=1MiB"};
-    try (Server _ = Embedded.over(endpoint, flags);
+    try (Server first = Embedded.over(endpoint, flags);
         Server second = Embedded.over(endpoint, flags);
-        Client client = second.client()) {
+        Client client = first.client();
+        Client other = second.client()) {
       assertThatThrownBy(
               () -> IntStream.range(0, 20).forEach(_ -> put(client, REPORTS + 0, report(false))))
           .hasMessageContaining("would exceed the limit");
 
       compact(client);
 
-      // Without a reason to hurry, it would leave the pruning to the leader for a minute.
-      await()
-          .atMost(Duration.ofSeconds(45))
-          .ignoreExceptions()
-          .untilAsserted(() -> put(client, REPORTS + 0, report(false)));
+      // Far from a limit, it would leave the pruning to the leader for a minute.
+      put(other, LEASE, "renewed");
+      await().atMost(Duration.ofSeconds(45)).until(() -> oldBytes(other) == 0);
+      put(other, REPORTS + 0, report(false));
     }
   }
 
@@ -151,11 +153,19 @@ final class FairQuotaIT {
     }
   }
 
-  private static List<String> sizes(Client client) {
+  private static Stream<Resource> resources(Client client) {
     return HistoryGrpc.newBlockingStub(client.channel())
         .resources(HistoryResourcesRequest.getDefaultInstance())
         .getResourcesList()
-        .stream()
+        .stream();
+  }
+
+  private static long oldBytes(Client client) {
+    return resources(client).mapToLong(Resource::getOldBytes).sum();
+  }
+
+  private static List<String> sizes(Client client) {
+    return resources(client)
         .map(each ->
             each.getPrefix().toStringUtf8() + " " + each.getBytes() + " " + each.getOldBytes())
         .toList();

@@ -81,7 +81,7 @@ public final class EarlyCompaction {
     note(view);
     boolean near = quota.hasReached(Level.NEAR);
     // A limit causes no compaction, but its rows count until this instance has pruned them.
-    if (!busy && (near || quota.refusesForALimit())) {
+    if (!busy && (near || quota.isNearALimit(view))) {
       makeRoom(view, near && leads);
     }
     return near ? NEAR_PERIOD : PERIOD;

@@ -353,9 +353,10 @@ public final class FairQuota {
     return canMakeRoom(view) || shrinking.getAsBoolean();
   }
 
-  /** Whether this instance has refused a write below a limited prefix lately. Any thread. */
-  boolean refusesForALimit() {
-    return limits.keySet().stream().anyMatch(refusals::wasRefused);
+  /** Whether a prefix is near its limit. Any thread. */
+  boolean isNearALimit(KeyIndexView view) {
+    return limits.entrySet().stream()
+        .anyMatch(limit -> limit.getKey().bytes(view).kept() >= Level.NEAR.of(limit.getValue()));
   }
 
   /** Whether the published store has reached a level. Any thread. */
