@@ -15,6 +15,12 @@ final class DurableFiles {
 
   /** Writes a file, or replaces it. */
   static void write(Path file, ByteBuffer content) throws IOException {
+    replace(file, content);
+    syncFolder(file.toAbsolutePath().resolveSibling("."));
+  }
+
+  /** The same without syncing the folder, so a power failure may bring the old file back. */
+  static void replace(Path file, ByteBuffer content) throws IOException {
     Path made = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel channel =
         FileChannel.open(
@@ -29,7 +35,6 @@ final class DurableFiles {
       channel.force(true);
     }
     Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    syncFolder(file.toAbsolutePath().resolveSibling("."));
   }
 
   /** Makes the names in a folder durable. */

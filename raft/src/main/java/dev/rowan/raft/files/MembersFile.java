@@ -27,6 +27,14 @@ final class MembersFile {
     return entry;
   }
 
+  /** Ratis empties the file if the disk is full. The log still has the entry that it was saving. */
+  static void deleteIfEmpty(Path folder) throws IOException {
+    Path file = folder.resolve(NAME);
+    if (Files.exists(file) && Files.size(file) == 0) {
+      Files.delete(file);
+    }
+  }
+
   /** Saves the newest members of a file of the log that is about to be deleted. */
   static void keep(Path folder, Segment deleted) throws IOException {
     if (!deleted.members().isEmpty()) {

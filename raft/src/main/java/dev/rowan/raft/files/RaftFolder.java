@@ -93,6 +93,7 @@ public final class RaftFolder {
       new VoteFile(0, 0).write(current);
     }
     long term = VoteFile.read(current).term();
+    MembersFile.deleteIfEmpty(current);
     LogEntryProto before = MembersFile.read(current);
     List<Segment> segments = files.read(applied);
     keepMembers(segments, before, applied);

@@ -46,12 +46,18 @@ record VoteFile(long term, long votedFor) {
 
   /** Replaces the file, durably. */
   void write(Path folder) throws IOException {
+    replace(folder);
+    DurableFiles.syncFolder(folder);
+  }
+
+  /** Replaces the file. The change is durable once the folder is synced. */
+  void replace(Path folder) throws IOException {
     Properties properties = new Properties();
     properties.setProperty(TERM, Long.toString(term));
     properties.setProperty(VOTED_FOR, votedFor == 0 ? "" : Peers.id(votedFor).toString());
     StringWriter text = new StringWriter();
     properties.store(text, null);
-    DurableFiles.write(
+    DurableFiles.replace(
         folder.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
   }
 }

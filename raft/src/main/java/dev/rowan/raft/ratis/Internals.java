@@ -14,6 +14,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.TimeDuration;
 
 /**
@@ -42,6 +43,7 @@ final class Internals {
   private final Field oldSet = field(type("impl.RaftConfigurationImpl"), "oldConf");
   private final Field learners = field(type("impl.PeerConfiguration"), "listeners");
   private final Field timeoutMax = field(type("impl.DivisionPropertiesImpl"), "rpcTimeoutMax");
+  private final Field storage = field(type("raftlog.segmented.SegmentedRaftLog"), "storage");
 
   /** Finds a class below {@code org.apache.ratis.server}. */
   static Class<?> type(String name) {
@@ -130,6 +132,15 @@ final class Internals {
         member.getRaftServer().getProperties(), time);
     try {
       timeoutMax.set(member.properties(), time);
+    } catch (IllegalAccessException e) {
+      throw changed(e.toString());
+    }
+  }
+
+  /** Sets the storage through which the log saves the term and the vote. */
+  void setStorage(RaftServer.Division member, RaftStorage replacement) {
+    try {
+      storage.set(member.getRaftLog(), replacement);
     } catch (IllegalAccessException e) {
       throw changed(e.toString());
     }

@@ -11,6 +11,7 @@ import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import dev.rowan.raft.files.RaftFolder;
 import dev.rowan.raft.files.SnapshotFiles;
+import dev.rowan.raft.files.VoteStorage;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -167,6 +168,10 @@ public final class Ratis implements AutoCloseable {
 
   public void start() throws IOException {
     server.start();
+    RaftServer.Division member = leadership.division();
+    synchronized (member) {
+      internals.setStorage(member, new VoteStorage(member.getRaftStorage(), events::failed));
+    }
     roles.start();
     // The log may have grown over several short runs.
     retention.deleteThrough(applier.persisted().index());

@@ -380,6 +380,18 @@ class RaftFolderTest {
     }
   }
 
+  @Test
+  void membersFileThatAFullDiskLeftEmptyIsRestoredFromTheLog() throws Exception {
+    try (Cluster cluster = used()) {
+      Files.write(openSegment(cluster).path().resolveSibling(MembersFile.NAME), new byte[0]);
+
+      cluster.open(1, RaftConfig.Start.NEW);
+      cluster.write("after");
+
+      assertThat(cluster.ledger(1).texts()).endsWith("entry9", "after");
+    }
+  }
+
   /** Ratis deletes the later files, truncates a file, and then renames it. */
   @Test
   void fileThatWasTruncatedAndNotRenamedIsUsed() throws Exception {

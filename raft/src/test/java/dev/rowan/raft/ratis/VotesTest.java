@@ -1,9 +1,11 @@
 package dev.rowan.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Folders;
@@ -18,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +44,23 @@ class VotesTest {
     }
   }
 
+  @Test
+  void memberThatCannotStoreAVoteOnAFullDiskStopsAndStartsAgainWithItsTerm() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(64);
+        Cluster cluster = new Cluster(disk.folder()).longElections();
+        PlayedMember candidate = new PlayedMember(cluster)) {
+      assertThat(candidate.askVote(4).getServerReply().getSuccess()).isTrue();
+      disk.leave(0);
+
+      assertThatThrownBy(() -> candidate.askVote(5)).isInstanceOf(ExecutionException.class);
+
+      assertThat(Cluster.get(cluster.member(1).stopped())).asString().contains("No space left");
+      disk.makeRoom();
+      candidate.restartCalled();
+      assertThat(cluster.member(1).status().term()).isEqualTo(4);
+    }
+  }
+
   /** Of two members, the follower has voted for the leader, and that vote is its last. */
   @Test
   void candidatesOwnVoteIsOnTheDiskUnderItsNameBeforeItAsks() throws Exception {
@@ -61,7 +81,7 @@ class VotesTest {
   /** The index of the last sync of the file that holds a member's vote. */
   private static int lastVote(List<Path> synced, Path member) {
     return IntStream.range(0, synced.size())
-        .filter(i -> synced.get(i).startsWith(member) && synced.get(i).endsWith("raft-meta.tmp"))
+        .filter(i -> synced.get(i).startsWith(member) && synced.get(i).endsWith("raft-meta.new"))
         .max()
         .orElseThrow();
   }

@@ -1,0 +1,81 @@
+package dev.rowan.raft.files;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.function.Consumer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.server.storage.RaftStorageMetadataFile;
+
+/**
+ * Ratis' storage, except that a failed write leaves the previous vote in its file. Ratis would
+ * rename the empty new file over it, so a full disk would keep the member from ever starting. Any
+ * thread.
+ */
+public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
+  private final RaftStorage storage;
+  private final Consumer<Throwable> failed;
+
+  /** Guarded by this. */
+  private RaftStorageMetadata stored;
+
+  /**
+   * @param failed stops the member. Ratis would go on in a term that its file lacks
+   */
+  public VoteStorage(RaftStorage storage, Consumer<Throwable> failed) throws IOException {
+    this.failed = failed;
+    this.storage = storage;
+    this.stored = storage.getMetadataFile().getMetadata();
+  }
+
+  @Override
+  public synchronized RaftStorageMetadata getMetadata() {
+    return stored;
+  }
+
+  @Override
+  public synchronized void persist(RaftStorageMetadata vote) throws IOException {
+    if (vote.equals(stored)) {
+      return;
+    }
+    RaftPeerId votedFor = vote.getVotedFor();
+    try {
+      new VoteFile(vote.getTerm(), votedFor.toString().isEmpty() ? 0 : Peers.id(votedFor))
+          .replace(getStorageDir().getCurrentDir().toPath());
+      stored = vote;
+    } catch (ClosedByInterruptException e) {
+      throw e; // Ratis has given up an election, or is closing
+    } catch (IOException e) {
+      failed.accept(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public RaftStorageMetadataFile getMetadataFile() {
+    return this;
+  }
+
+  @Override
+  public void initialize() throws IOException {
+    storage.initialize();
+  }
+
+  @Override
+  public RaftStorageDirectory getStorageDir() {
+    return storage.getStorageDir();
+  }
+
+  @Override
+  public CorruptionPolicy getLogCorruptionPolicy() {
+    return storage.getLogCorruptionPolicy();
+  }
+
+  @Override
+  public void close() throws IOException {
+    storage.close();
+  }
+}
