@@ -61,6 +61,19 @@ public final class Rowan {
     return start("rowan-shared", Server.newFolder("rowan-shared"), endpoint, flags);
   }
 
+  /**
+   * The same in a working directory of its own. In the shared one, it would warn of the files that
+   * other tests have left. Needs GNU env.
+   */
+  public static Server inOwnDirectory(String endpoint, String... flags) {
+    Path folder = Server.newFolder("rowan-shared");
+    int port = Ports.free();
+    List<String> command = new ArrayList<>(List.of("env", "--chdir=" + folder));
+    command.addAll(Launcher.command(List.of(), arguments(folder, port, endpoint, flags)));
+    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
+    return new Server("rowan-shared", process.awaitReady(), port, folder);
+  }
+
   /** Starts an {@link #OPTIMISED} server on a database, and waits until it is ready. */
   public static Server optimised(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-optimised");

@@ -46,7 +46,7 @@ final class PgBouncerIT {
     bouncer = PgBouncer.before(direct, POOL);
     audited = AuditedServer.open(Rowan.over(bouncer.endpoint(direct)));
     second =
-        Rowan.over(
+        Rowan.inOwnDirectory(
             bouncer.endpoint(direct),
             // That the machine is slow isn't a warning that the test looks for.
             "--warning-unary-request-duration=1h",
