@@ -99,7 +99,15 @@ final class Backlog {
 
   /** As {@link #poll}, without a time limit. */
   Queued take() throws InterruptedException {
-    return Objects.requireNonNull(poll(Duration.ofNanos(Long.MAX_VALUE)));
+    lock.lockInterruptibly();
+    try {
+      while (queue.size() == 0) {
+        added.await();
+      }
+      return Objects.requireNonNull(queue.poll());
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Waits for more commands after the first, at most half as long as the last batch took. */
