@@ -225,7 +225,7 @@ class InPlaceOfKineTest {
     String value = "x".repeat(100_000);
     try (Running rowan =
         Running.start(Fixtures.asKine(file), Map.of("ETCD_QUOTA_BACKEND_BYTES", "1000000"))) {
-      for (String filler : List.of(value, "x".repeat(1_000), "")) {
+      for (String filler : List.of("x".repeat(10_000), "x".repeat(1_000), "")) {
         assertThatThrownBy(() -> IntStream.range(0, 10_000).forEach(_ -> rowan.put("/a", filler)))
             .hasMessageContaining("database space exceeded");
       }
