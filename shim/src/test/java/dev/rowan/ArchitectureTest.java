@@ -350,6 +350,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("HistoryExclusions")
         .and()
         .doNotHaveSimpleName("FirstCopy")
+        .and()
+        .doNotHaveSimpleName("IndexLoader")
         .should()
         .callMethodWhere(
             describe(

@@ -123,8 +123,7 @@ final class StoreParts {
         new SimpleTokens(config.simpleTokenTtl(), host.clock()::nanoTime, log instanceof SharedLog);
     var values = new ValueCache(log, host.memory());
     StoreState state =
-        StoreState.load(
-            log, values, new AuthStore(tokens), host.clock()::nanoTime, config.leaseGrace());
+        StoreState.load(log, values, new AuthStore(tokens), host, config.leaseGrace());
     LOG.atInfo()
         .addKeyValue("revision", state.head().revision())
         .addKeyValue("compactRevision", state.head().compactRevision())

@@ -9,6 +9,8 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
@@ -20,7 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +50,8 @@ public final class StoreState {
 
   private CommitListener listener = (_, _) -> {};
 
-  private StoreState(ValueCache values, Loader loaded, Head head) {
-    this.index = loaded.index;
+  private StoreState(KeyIndex index, ValueCache values, MetaLoader loaded, Head head) {
+    this.index = index;
     this.values = values;
     this.meta = loaded.meta;
     this.newestTerm = loaded.newestTerm;
@@ -66,23 +68,21 @@ public final class StoreState {
    *     was serving
    */
   public static StoreState load(
-      CommitLog log, ValueCache values, AuthStore auth, LongSupplier nanoTime, Duration leaseGrace)
+      CommitLog log, ValueCache values, AuthStore auth, Host host, Duration leaseGrace)
       throws LogException {
-    KeyIndex index = new KeyIndex();
     MetaState meta =
         new MetaState(
-            new Lessor(nanoTime),
+            new Lessor(host.clock()::nanoTime),
             auth,
             new AlarmStore(),
             new DowngradeJob(),
             new OwnershipStore(),
             new Baseline());
-    Loader loader = new Loader(index, meta, leaseGrace);
-    Head head = log.load(loader);
-    index.publish(head.revision(), head.compactRevision(), head.position());
-    attach(index.view(), meta.leases());
+    MetaLoader loader = new MetaLoader(meta, leaseGrace);
+    IndexLoader.Loaded loaded = IndexLoader.load(log, loader, host);
+    attach(loaded.index().view(), meta.leases());
     meta.commit();
-    return new StoreState(values, loader, head);
+    return new StoreState(loaded.index(), values, loader, loaded.head());
   }
 
   /** Attaches the live keys to their leases. */
@@ -235,22 +235,20 @@ public final class StoreState {
     return meta.ownership();
   }
 
-  private static final class Loader implements CommitLog.LoadVisitor {
-    private final KeyIndex index;
+  private static final class MetaLoader implements Consumer<MetaRow> {
     private final MetaState meta;
     private final Duration leaseGrace;
     private final List<MetaRow> backupNotes = new ArrayList<>();
     private long newestTerm = 1;
     private @Nullable Origin origin;
 
-    Loader(KeyIndex index, MetaState meta, Duration leaseGrace) {
-      this.index = index;
+    MetaLoader(MetaState meta, Duration leaseGrace) {
       this.meta = meta;
       this.leaseGrace = leaseGrace;
     }
 
     @Override
-    public void meta(MetaRow row) {
+    public void accept(MetaRow row) {
       ByteString blob = row.blob();
       if (blob != null && row.bucket().equals(Applier.TERM_BUCKET)) {
         newestTerm = Long.parseLong(blob.toStringUtf8());
@@ -261,12 +259,6 @@ public final class StoreState {
       } else {
         meta.load(row, leaseGrace);
       }
-    }
-
-    @Override
-    public void row(
-        long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
-      index.load(key, id, createRevision, version, leaseId, valueBytes);
     }
   }
 }

@@ -10,11 +10,11 @@ import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.store.apply.Change;
-import dev.rowan.store.apply.MetaState;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.host.Host;
+import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyEntry;
-import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +39,7 @@ final class LogReader {
 
   private final CommitLog revisionLog;
   private final StoreState state;
+  private final Host host;
 
   /** Null if no other instance can append. */
   private final @Nullable SharedLog shared;
@@ -58,7 +59,8 @@ final class LogReader {
   /** What the others appended before this instance's turn; null once it is read. */
   private CommitLog.@Nullable Changes unread;
 
-  LogReader(CommitLog revisionLog, StoreState state, @Nullable Failover failover) {
+  LogReader(CommitLog revisionLog, StoreState state, @Nullable Failover failover, Host host) {
+    this.host = host;
     this.failover = failover;
     this.revisionLog = revisionLog;
     this.state = state;
@@ -167,18 +169,24 @@ final class LogReader {
   }
 
   /**
+   * Loads the whole log again. The previous state is served until everything is loaded.
+   *
    * @param continues whether the log must have all that this instance knows
    */
   private void reload(boolean continues) throws LogException {
-    Reload reload = new Reload();
-    Head read = revisionLog.load(reload);
+    List<MetaRow> metaRows = new ArrayList<>();
+    IndexLoader.Loaded loaded = IndexLoader.load(revisionLog, metaRows::add, host);
+    Head read = loaded.head();
     if (continues) {
       ChangesPage.checkOrder(state.head(), read);
     }
     if (failover != null) {
-      failover.reloaded(read, reload.rows);
+      failover.reloaded(read, metaRows);
     }
-    reload.replace(state, read);
+    state.meta().replaceBy(metaRows);
+    StoreState.attach(loaded.index().view(), state.meta().leases());
+    state.meta().commit();
+    state.replaceBy(loaded.index(), read);
     state.meta().auth().setBehind(false);
     unattached.clear();
     log.atInfo().addKeyValue("revision", read.revision()).log("read the log anew");
@@ -247,36 +255,5 @@ final class LogReader {
     state.meta().leases().attach(row.leaseId(), row.key());
     boolean created = row.createRevision() == row.revision();
     return new Change(row.id(), Change.keyValue(row), created ? 0 : previousId);
-  }
-
-  /**
-   * Loads the whole log again into an instance that serves, because other instances pruned rows
-   * that it had not read. What is served stays as it is until everything is loaded. Runs on the
-   * sequencer's thread.
-   */
-  private static final class Reload implements CommitLog.LoadVisitor {
-    private final KeyIndex index = new KeyIndex();
-    private final List<MetaRow> rows = new ArrayList<>();
-
-    @Override
-    public void meta(MetaRow row) {
-      rows.add(row);
-    }
-
-    @Override
-    public void row(
-        long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
-      index.load(key, id, createRevision, version, leaseId, valueBytes);
-    }
-
-    /** Replaces what is served by what was read, up to a head. */
-    void replace(StoreState served, Head head) {
-      index.publish(head.revision(), head.compactRevision(), head.position());
-      MetaState meta = served.meta();
-      meta.replaceBy(rows);
-      StoreState.attach(index.view(), meta.leases());
-      meta.commit();
-      served.replaceBy(index, head);
-    }
   }
 }

@@ -122,7 +122,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.state = state;
     this.grace = new LeaseGrace(state.meta().leases(), host.clock()::nanoTime);
     this.failover = failover;
-    this.reader = new LogReader(revisionLog, state, failover);
+    this.reader = new LogReader(revisionLog, state, failover, host);
     this.commits =
         new BatchCommit(revisionLog, state, reader, failover, quota, grace, identity, host);
     this.removal = new RowRemoval(revisionLog, state, host.metrics());

@@ -3,8 +3,6 @@ package dev.rowan.store.history;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
-import dev.rowan.dialects.CommitLog;
-import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -24,6 +22,7 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.FollowRows;
@@ -117,7 +116,12 @@ public final class HistoryStore {
   public static HistoryStore of(RevisionLog log) throws LogException {
     var store =
         new HistoryStore(
-            log, index(log), new ValueCache(log, CACHE_BYTES), null, MemoryBudget.ofHeap(), log);
+            log,
+            IndexLoader.load(log),
+            new ValueCache(log, CACHE_BYTES),
+            null,
+            MemoryBudget.ofHeap(),
+            log);
     MetaRow row = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.GAPS);
     List<CopyGap> gaps = FollowRows.gaps(row == null ? null : row.blob());
     store.markGaps(() -> gaps);
@@ -145,33 +149,9 @@ public final class HistoryStore {
         .toList();
   }
 
-  /** Reads the keys of a store. */
-  public static KeyIndex index(RevisionLog log) throws LogException {
-    KeyIndex index = new KeyIndex();
-    Head head =
-        log.load(
-            new CommitLog.LoadVisitor() {
-              @Override
-              public void meta(MetaRow row) {}
-
-              @Override
-              public void row(
-                  long id,
-                  byte[] key,
-                  long createRevision,
-                  long version,
-                  long leaseId,
-                  int valueBytes) {
-                index.load(key, id, createRevision, version, leaseId, valueBytes);
-              }
-            });
-    index.publish(head.revision(), head.compactRevision(), head.position());
-    return index;
-  }
-
   /** Reads which rows hold the keys of a log that no server uses. */
   public static StoreView view(RevisionLog log) throws LogException {
-    return index(log).view();
+    return IndexLoader.load(log).view();
   }
 
   HistoryRows rows() {
@@ -205,7 +185,7 @@ public final class HistoryStore {
           throw EtcdError.COMPACTED.exception();
         }
         if (reloadFrom != null) {
-          index = index(reloadFrom);
+          index = IndexLoader.load(reloadFrom);
         }
       }
     }

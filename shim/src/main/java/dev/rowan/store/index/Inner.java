@@ -1,6 +1,7 @@
 package dev.rowan.store.index;
 
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An inner node: its children in key order, the keys that separate them, and live key counts. */
@@ -24,6 +25,13 @@ final class Inner extends Node {
     this.children = children;
     this.separators = separators;
     this.liveCounts = liveCounts;
+  }
+
+  static Inner of(long batch, List<Node> children) {
+    Inner inner = new Inner(batch);
+    children.forEach(child -> inner.insertInto(inner.size, child));
+    inner.sumBytes();
+    return inner;
   }
 
   @Override

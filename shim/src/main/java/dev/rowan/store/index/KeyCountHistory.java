@@ -15,8 +15,6 @@ final class KeyCountHistory {
   /** Chunks to keep, for 65,536 changes. Beyond that, scanning the index costs hardly more. */
   private static final int CHUNKS_MAX = 64;
 
-  static final KeyCountHistory EMPTY = new KeyCountHistory(new Chunk[0], CHUNK, 0);
-
   private final Chunk[] chunks;
 
   /** Changes in the last chunk. */
@@ -29,6 +27,11 @@ final class KeyCountHistory {
     this.chunks = chunks;
     this.used = used;
     this.floorRevision = floorRevision;
+  }
+
+  /** An empty history that begins after a revision. */
+  static KeyCountHistory after(long revision) {
+    return new KeyCountHistory(new Chunk[0], CHUNK, revision);
   }
 
   /** Adds a change. Only the writer calls it, on the newest history. */

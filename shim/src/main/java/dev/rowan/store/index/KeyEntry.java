@@ -59,24 +59,42 @@ public final class KeyEntry {
     return ROW_BYTES + keyBytes + valueBytes;
   }
 
-  static KeyEntry first(
+  /** The entry of a single row. Version 0 is a deletion. */
+  static KeyEntry of(
       byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
     int bytes = rowBytes(key.length, valueBytes);
-    return new KeyEntry(key, NO_HISTORY, 0, bytes, id, createRevision, version, leaseId);
+    return version == 0
+        ? new KeyEntry(key, NO_HISTORY, 0, bytes, id, 0, 0, 0)
+        : new KeyEntry(key, NO_HISTORY, 0, bytes, id, createRevision, version, leaseId);
   }
 
-  /** Creates the entry after one more change. Only the writer calls it, on the newest entry. */
-  KeyEntry next(
-      long nextId, long nextCreateRevision, long nextVersion, long nextLeaseId, int valueBytes) {
+  /** Creates the entry after later changes. Only the writer calls it, on the newest entry. */
+  KeyEntry followedBy(KeyEntry later) {
+    long nextId = unsigned(later.signed(0));
     if (nextId <= id) {
       throw new IllegalArgumentException("row " + nextId + " does not follow row " + id);
     }
-    long[] rows = 2 * count < history.length ? history : Arrays.copyOf(history, 2 * grown(count));
+    int older = count + 1 + later.count;
+    long[] rows =
+        2 * older <= history.length
+            ? history
+            : Arrays.copyOf(history, 2 * Math.max(older, grown(count)));
+    long kept = keptBytes();
     rows[2 * count] = signed(count);
-    rows[2 * count + 1] = keptBytes();
-    int nextBytes = rowBytes(key.length, valueBytes);
+    rows[2 * count + 1] = kept;
+    for (int i = 0; i < later.count; i++) {
+      rows[2 * (count + 1 + i)] = later.history[2 * i];
+      rows[2 * (count + 1 + i) + 1] = later.history[2 * i + 1] + kept;
+    }
     return new KeyEntry(
-        key, rows, count + 1, nextBytes, nextId, nextCreateRevision, nextVersion, nextLeaseId);
+        key,
+        rows,
+        older,
+        later.bytes,
+        later.id,
+        later.createRevision,
+        later.version,
+        later.leaseId);
   }
 
   private static int grown(int length) {

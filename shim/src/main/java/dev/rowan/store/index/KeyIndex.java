@@ -1,5 +1,6 @@
 package dev.rowan.store.index;
 
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.RowId;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The number of keys at an older revision is the present number, minus the keys created since,
  * plus those deleted since. In the example, a and b are live at 5 and both were created after 4, so
- * no key was live at 4. The index keeps the last 65,536 creations and deletions. It scans the
- * changed leaves instead if that is less work, or if the revision is too old.
+ * no key was live at 4. The index keeps the last 65,536 creations and deletions since it was
+ * loaded. It scans the changed leaves instead if that is less work, or if the revision is too old.
  *
  * <h2>Measured</h2>
  *
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyIndex {
   private final KeyTree tree = new KeyTree();
-  private KeyCountHistory countHistory = KeyCountHistory.EMPTY;
+  private KeyCountHistory countHistory = KeyCountHistory.after(0);
   private long newestRevision;
   private volatile KeyIndexView published;
   private @Nullable KeyIndexView working;
@@ -59,6 +60,17 @@ public final class KeyIndex {
   /** Creates an empty index at revision 0, compact revision -1 and position 0. */
   public KeyIndex() {
     published = new KeyIndexView(tree.root(), countHistory, 0, -1, 0);
+    tree.beginBatch(tree.root());
+  }
+
+  /** Creates an index that is published at a head, from entries in key order. */
+  KeyIndex(KeyEntry[] sorted, Head head) {
+    tree.build(sorted);
+    countHistory = KeyCountHistory.after(head.revision());
+    newestRevision = head.revision();
+    published =
+        new KeyIndexView(
+            tree.root(), countHistory, newestRevision, head.compactRevision(), head.position());
     tree.beginBatch(tree.root());
   }
 
@@ -112,16 +124,7 @@ public final class KeyIndex {
    */
   public void load(
       byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
-    KeyEntry before = tree.find(key);
-    boolean deletion = version == 0;
-    change(
-        before,
-        key,
-        id,
-        deletion ? 0 : createRevision,
-        version,
-        deletion ? 0 : leaseId,
-        valueBytes);
+    change(tree.find(key), key, id, createRevision, version, leaseId, valueBytes);
   }
 
   private KeyEntry change(
@@ -132,12 +135,11 @@ public final class KeyIndex {
       long version,
       long leaseId,
       int valueBytes) {
-    KeyEntry after;
+    KeyEntry after = KeyEntry.of(key, id, createRevision, version, leaseId, valueBytes);
     if (before == null) {
-      after = KeyEntry.first(key, id, createRevision, version, leaseId, valueBytes);
       tree.insert(after);
     } else {
-      after = before.next(id, createRevision, version, leaseId, valueBytes);
+      after = before.followedBy(after);
       tree.replace(after);
     }
     boolean wasLive = before != null && !before.deleted();

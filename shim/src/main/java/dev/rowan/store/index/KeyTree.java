@@ -1,5 +1,7 @@
 package dev.rowan.store.index;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,23 @@ final class KeyTree {
 
   Node root() {
     return root;
+  }
+
+  /** Replaces the tree by one that is built bottom-up from entries in key order. */
+  void build(KeyEntry[] sorted) {
+    List<Node> level = new ArrayList<>();
+    for (int from = 0; from < sorted.length; from += Node.FANOUT) {
+      level.add(Leaf.of(batch, sorted, from, Math.min(sorted.length, from + Node.FANOUT)));
+    }
+    while (level.size() > 1) {
+      List<Node> children = level;
+      level = new ArrayList<>();
+      for (int from = 0; from < children.size(); from += Node.FANOUT) {
+        int to = Math.min(children.size(), from + Node.FANOUT);
+        level.add(Inner.of(batch, children.subList(from, to)));
+      }
+    }
+    root = level.isEmpty() ? new Leaf(batch) : level.getFirst();
   }
 
   /** Starts a batch from a root. Its nodes are never changed again. */
@@ -80,12 +99,7 @@ final class KeyTree {
       right = right == null ? null : divideBytes(parent, parent.insert(slots[i] + 1, right));
     }
     if (right != null) {
-      Inner top = new Inner(batch);
-      Node left = root;
-      root = top;
-      top.insert(0, left);
-      top.insert(1, right);
-      top.sumBytes();
+      root = Inner.of(batch, List.of(root, right));
     }
   }
 

@@ -34,6 +34,17 @@ final class Leaf extends Node {
     this.heads = heads;
   }
 
+  /** Makes a leaf of a range of entries in key order. */
+  static Leaf of(long batch, KeyEntry[] sorted, int from, int to) {
+    Leaf leaf = new Leaf(batch);
+    leaf.size = to - from;
+    System.arraycopy(sorted, from, leaf.entries, 0, leaf.size);
+    leaf.readPrefix();
+    leaf.summarize();
+    leaf.sumBytes();
+    return leaf;
+  }
+
   @Override
   Leaf ownedBy(long wanted) {
     if (batch == wanted) {

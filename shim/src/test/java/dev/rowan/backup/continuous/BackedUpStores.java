@@ -27,9 +27,9 @@ import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.SmallStore;
-import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.request.Command;
@@ -185,7 +185,7 @@ abstract class BackedUpStores {
     }
 
     static Content of(RevisionLog log) throws LogException {
-      KeyIndexView view = HistoryStore.index(log).view();
+      KeyIndexView view = IndexLoader.load(log).view();
       List<Long> ids = new ArrayList<>();
       view.forEachLive(new byte[0], null, (_, id) -> ids.add(id));
       Map<String, LogRow> keys = new TreeMap<>();

@@ -167,7 +167,7 @@ final class RejectedRequestTest {
             log,
             new ValueCache(log, 1 << 20),
             new AuthStore(tokens),
-            System::nanoTime,
+            SmallStore.host(),
             Duration.ZERO);
     Sequencer sequencer =
         new Sequencer(

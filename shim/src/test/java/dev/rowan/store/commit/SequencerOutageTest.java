@@ -176,7 +176,7 @@ final class SequencerOutageTest {
             failing,
             new ValueCache(failing, 1 << 20),
             new AuthStore(tokens),
-            System::nanoTime,
+            SmallStore.host(),
             Duration.ZERO);
     Sequencer sequencer =
         new Sequencer(

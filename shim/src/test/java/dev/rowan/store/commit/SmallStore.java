@@ -88,7 +88,7 @@ public final class SmallStore implements AutoCloseable {
             log,
             new ValueCache(log, 1 << 20),
             new AuthStore(new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false)),
-            System::nanoTime,
+            host(),
             Duration.ZERO);
     sequencer =
         new Sequencer(

@@ -2,12 +2,16 @@ package dev.rowan.store.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.RowId;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -15,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -49,6 +54,36 @@ class KeyIndexRandomTest {
       }
     }
     held.forEach(checker -> checker.check(random, keys, 20));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 100", "4, 100", "6, 3000", "6, 100000000"})
+  void loadedIndexEqualsTheModelAndTakesFurtherChanges(int keyBytesMax, int chunkBytes) {
+    Random random = new Random(SEED + keyBytesMax + chunkBytes);
+    Keys keys = new Keys(keyBytesMax);
+    try (ExecutorService sorter = Executors.newFixedThreadPool(2)) {
+      for (int batch = 0; batch < 300; batch++) {
+        if (batch % 20 == 0) {
+          index.replaceBy(load(new IndexLoader(_ -> {}, sorter, chunkBytes)));
+        }
+        if (batch % 10 == 0) {
+          new KeyIndexChecker(index.view(), published).check(random, keys, 5);
+        }
+        changeBatch(random, keys, batch < 240 ? 90 : 15);
+      }
+    }
+  }
+
+  /** Passes the model's rows to a loader, in the order of the log. */
+  private KeyIndex load(IndexLoader loader) {
+    Map<KeyModel.Row, byte[]> log = new TreeMap<>(Comparator.comparingLong(KeyModel.Row::id));
+    for (byte[] key : model.keys(new byte[0], null)) {
+      model.rows(key).forEach(row -> log.put(row, key.clone()));
+    }
+    log.forEach((row, key) ->
+        loader.row(
+            row.id(), key, row.createRevision(), row.version(), row.leaseId(), row.valueBytes()));
+    return loader.finish(new Head(revision, revision, compactRevision, 0, 1));
   }
 
   @Test

@@ -1,0 +1,166 @@
+package dev.rowan.store.index;
+
+import dev.rowan.dialects.CommitLog;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.store.host.Host;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Builds a key index from a whole log with a merge sort, because inserting the rows in the log's
+ * order would wait for memory at every level of the tree. The calling thread reads the log, while
+ * another one sorts the rows that have arrived.
+ *
+ * <p>Each chunk of rows is sorted into a run, which has one entry for each key. Runs are merged,
+ * and the tree is built bottom-up from the last one. With chunks of three rows:
+ *
+ * <pre>
+ *  rows    c2 a3 c4     b5 a6 d7
+ *  runs    a3 c2,4      a6 b5 d7
+ *  merged  a3,6 b5 c2,4 d7
+ * </pre>
+ */
+public final class IndexLoader implements CommitLog.LoadVisitor {
+  /** Bytes of keys and entries in a chunk, which is sorted within the processor's cache. */
+  private static final int CHUNK_BYTES = 2 << 20;
+
+  /** Chunks that may wait to be sorted, so that the scan continues during a large merge. */
+  private static final int WAITING_MAX = 4;
+
+  /**
+   * The minimum ratio between the lengths of two consecutive runs. A key may have an entry in each
+   * run, so this limits the additional memory to a third of the finished index.
+   */
+  private static final int RUN_RATIO = 4;
+
+  private final Consumer<MetaRow> meta;
+  private final Executor sorter;
+  private final int chunkBytesMax;
+
+  private final List<KeyEntry> chunk = new ArrayList<>();
+  private long chunkBytes;
+  private CompletableFuture<?> sorted = CompletableFuture.completedFuture(null);
+  private final Queue<CompletableFuture<?>> waiting = new ArrayDeque<>();
+
+  /** The runs, oldest first. Only one task at a time uses them. */
+  private final List<KeyEntry[]> runs = new ArrayList<>();
+
+  /** A published index, and the head that it is at. */
+  public record Loaded(KeyIndex index, Head head) {}
+
+  IndexLoader(Consumer<MetaRow> meta, Executor sorter, int chunkBytesMax) {
+    this.meta = meta;
+    this.sorter = sorter;
+    this.chunkBytesMax = chunkBytesMax;
+  }
+
+  /**
+   * Reads a log. A small one is sorted on the calling thread.
+   *
+   * @param meta receives the meta rows, on the calling thread
+   */
+  public static Loaded load(CommitLog log, Consumer<MetaRow> meta, Host host) throws LogException {
+    return load(log, meta, task -> host.named("rowan-index", task).start());
+  }
+
+  /** Reads the keys of a log, all on the calling thread. */
+  public static KeyIndex load(CommitLog log) throws LogException {
+    return load(log, _ -> {}, Runnable::run).index();
+  }
+
+  private static Loaded load(CommitLog log, Consumer<MetaRow> meta, Executor sorter)
+      throws LogException {
+    IndexLoader loader = new IndexLoader(meta, sorter, CHUNK_BYTES);
+    Head head = log.load(loader);
+    return new Loaded(loader.finish(head), head);
+  }
+
+  @Override
+  public void meta(MetaRow row) {
+    meta.accept(row);
+  }
+
+  @Override
+  public void row(
+      long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes) {
+    chunk.add(KeyEntry.of(key, id, createRevision, version, leaseId, valueBytes));
+    chunkBytes += KeyEntry.rowBytes(key.length, 0);
+    if (chunkBytes >= chunkBytesMax) {
+      KeyEntry[] rows = takeChunk();
+      sorted = sorted.thenRunAsync(() -> addRun(rows), sorter);
+      waiting.add(sorted);
+      if (waiting.size() > WAITING_MAX) {
+        waiting.remove().join();
+      }
+    }
+  }
+
+  private KeyEntry[] takeChunk() {
+    KeyEntry[] rows = chunk.toArray(KeyEntry[]::new);
+    chunk.clear();
+    chunkBytes = 0;
+    return rows;
+  }
+
+  KeyIndex finish(Head head) {
+    KeyEntry[] last = sort(takeChunk());
+    sorted.join();
+    while (!runs.isEmpty()) {
+      last = merge(runs.removeLast(), last);
+    }
+    return new KeyIndex(last, head);
+  }
+
+  private void addRun(KeyEntry[] rows) {
+    KeyEntry[] run = sort(rows);
+    while (!runs.isEmpty() && runs.getLast().length < (long) RUN_RATIO * run.length) {
+      run = merge(runs.removeLast(), run);
+    }
+    runs.add(run);
+  }
+
+  /** The sort is stable, so the rows of a key stay in the log's order. */
+  private static KeyEntry[] sort(KeyEntry[] rows) {
+    Arrays.sort(rows, IndexLoader::compare);
+    int size = 0;
+    for (KeyEntry row : rows) {
+      if (size > 0 && compare(rows[size - 1], row) == 0) {
+        rows[size - 1] = rows[size - 1].followedBy(row);
+      } else {
+        rows[size++] = row;
+      }
+    }
+    return trimmed(rows, size);
+  }
+
+  private static KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
+    KeyEntry[] merged = new KeyEntry[older.length + newer.length];
+    int size = 0;
+    int next = 0;
+    for (KeyEntry entry : newer) {
+      int order = -1;
+      while (next < older.length && (order = compare(older[next], entry)) < 0) {
+        merged[size++] = older[next++];
+      }
+      merged[size++] = order == 0 ? older[next++].followedBy(entry) : entry;
+    }
+    System.arraycopy(older, next, merged, size, older.length - next);
+    return trimmed(merged, size + older.length - next);
+  }
+
+  private static KeyEntry[] trimmed(KeyEntry[] entries, int size) {
+    return size == entries.length ? entries : Arrays.copyOf(entries, size);
+  }
+
+  private static int compare(KeyEntry one, KeyEntry other) {
+    return Arrays.compareUnsigned(one.key(), other.key());
+  }
+}
