@@ -125,8 +125,7 @@ func dialPlain(n int) (*grpc.ClientConn, error) {
 		transport = credentials.NewTLS(config)
 	}
 	endpoints := strings.Split(*endpoint, ",")
-	return grpc.NewClient(endpoints[n%len(endpoints)], grpc.WithTransportCredentials(transport),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)))
+	return grpc.NewClient(endpoints[n%len(endpoints)], grpc.WithTransportCredentials(transport), largeResponses)
 }
 
 // await waits for tasks. After the limit it cancels all requests.

@@ -25,6 +25,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
 var (
@@ -109,12 +110,15 @@ func runAll(names []string) (ok bool, err error) {
 	return ok, nil
 }
 
+var largeResponses = grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30))
+
 func dial() (*clientv3.Client, error) {
 	secure, err := tlsConfig()
 	if err != nil {
 		return nil, err
 	}
-	return clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoint, ","), TLS: secure, Logger: zap.NewNop()})
+	return clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoint, ","), TLS: secure, Logger: zap.NewNop(),
+		DialOptions: []grpc.DialOption{largeResponses}})
 }
 
 // tlsConfig is nil without -cacert.
