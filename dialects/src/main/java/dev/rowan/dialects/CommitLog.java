@@ -93,4 +93,15 @@ public interface CommitLog {
 
   /** Whether rows are read from a file of this machine, whose pages the kernel caches. */
   boolean local();
+
+  /** The number of threads that may read rows at a time without holding up an append. */
+  default int readers() {
+    return READERS_MAX;
+  }
+
+  /** Two readers for large reads, and one for small ones. */
+  int READERS_MIN = 3;
+
+  /** One reader for each processor up to eight, and one for small reads. */
+  int READERS_MAX = Math.clamp(Runtime.getRuntime().availableProcessors() + 1L, READERS_MIN, 9);
 }

@@ -25,6 +25,7 @@ import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A short range whose values are in memory is answered at once, on the event loop. Any other
  * read is answered on a reader's thread, which may ask the database.
  *
- * @param readers run what may ask the database
+ * @param smallReads runs reads of a few keys, which never wait behind lists
+ * @param largeReads runs all other reads
  */
 record KvReads(
     Identity identity,
@@ -42,13 +44,17 @@ record KvReads(
     KeyIndex index,
     ValueCache values,
     Consumer<LinearizableRead> gate,
-    Readers readers) {
+    Readers smallReads,
+    Readers largeReads) {
 
   /** Attempts at a read of the newest state whose rows are pruned while it reads them. */
   private static final int ATTEMPTS_MAX = 10;
 
   /** Rows answered on the event loop: more would hold up the loop's other calls. */
   private static final int ROWS_AT_ONCE_MAX = 1_000;
+
+  /** Rows of a small read: at most 24 MiB with etcd's default limit, and usually some KiB. */
+  private static final int SMALL_ROWS_MAX = 16;
 
   /** The rows of a range in a view. */
   private record Found(KeyIndexView view, Selection selection) {}
@@ -71,7 +77,20 @@ record KvReads(
         return;
       }
     }
-    readers.run(timed -> read(request, found, permit, timed), reply);
+    boolean small = found != null && found.selection.ids().length <= SMALL_ROWS_MAX;
+    readers(small).run(timed -> read(request, found, permit, timed), reply);
+  }
+
+  private Readers readers(boolean small) {
+    return small ? smallReads : largeReads;
+  }
+
+  /** Whether a transaction reads only a few single keys. */
+  private static boolean isSmall(TxnRequest txn) {
+    return txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount() <= SMALL_ROWS_MAX
+        && txn.getCompareList().stream().allMatch(compare -> compare.getRangeEnd().isEmpty())
+        && Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+            .allMatch(op -> op.hasRequestRange() && op.getRequestRange().getRangeEnd().isEmpty());
   }
 
   /**
@@ -166,15 +185,16 @@ record KvReads(
         RequestChecks.serializable(request),
         () -> {
           ReadPermit permit = authenticator.permitRead(credentials, request);
-          readers.run(
-              timed -> {
-                try (ResponseRows rows = new ResponseRows(values, timed::progress)) {
-                  TxnResponse response = txn(request, rows);
-                  permit.confirm();
-                  timed.onNext(response);
-                }
-              },
-              reply);
+          readers(isSmall(request))
+              .run(
+                  timed -> {
+                    try (ResponseRows rows = new ResponseRows(values, timed::progress)) {
+                      TxnResponse response = txn(request, rows);
+                      permit.confirm();
+                      timed.onNext(response);
+                    }
+                  },
+                  reply);
         },
         reply);
   }

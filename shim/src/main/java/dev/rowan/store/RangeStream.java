@@ -77,7 +77,7 @@ final class RangeStream {
       running = true;
     }
     try {
-      reads.readers().runPiece(this::sendWhileReady, this::fail);
+      reads.largeReads().runPiece(this::sendWhileReady, this::fail);
     } catch (EtcdException rejection) {
       fail(rejection);
     }

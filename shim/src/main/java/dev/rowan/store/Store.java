@@ -46,7 +46,6 @@ import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.Readers;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Expiries;
 import dev.rowan.store.model.Leadership;
@@ -101,7 +100,7 @@ public final class Store implements AutoCloseable {
     checks = config.limits();
     StoreState state = parts.state;
     authenticator = new Authenticator(state.meta().auth(), config.signedTokens(), parts.sequencer);
-    Readers readers = parts.threads.readsOn(parts.threads.readers, config.requestTimeout());
+    Threads threads = parts.threads;
     reads =
         new KvReads(
             identity(),
@@ -109,7 +108,8 @@ public final class Store implements AutoCloseable {
             state.index(),
             state.values(),
             this::whenLinearizable,
-            readers);
+            threads.readsOn(threads.readers, config.requestTimeout()),
+            threads.readsOn(threads.largeReads(), config.requestTimeout()));
   }
 
   /** Opens a store that has no address of its own, and starts it. See {@link #load}. */

@@ -148,7 +148,7 @@ final class StoreParts {
     size = new StoreSize(log, config.quotaPolicy().fair() ? state::rowBytes : null);
     KeyIndex index = state.index();
     Duration timeout = config.requestTimeout();
-    threads = new Threads(host);
+    threads = new Threads(host, log.readers());
     role =
         cluster.role(
             state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
@@ -185,8 +185,8 @@ final class StoreParts {
     // Events get half the memory of other responses, because encoding copies their values.
     long eventBytes = host.memory().responseBytes() / 2;
     var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
-    hub = new WatchHub(watched, threads.readers, config.progressInterval(), host);
-    var longTasks = new LongTasks(threads.readers);
+    hub = new WatchHub(watched, threads.largeReads(), config.progressInterval(), host);
+    var longTasks = new LongTasks(threads.largeReads());
     compactionHashes =
         new CompactionHashes(
             log, state.head().compactRevision(), size, longTasks, this::resumePruning);

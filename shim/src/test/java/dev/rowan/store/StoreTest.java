@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -21,6 +23,9 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
@@ -46,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -133,6 +139,45 @@ final class StoreTest {
       assertThat(store.view().liveRows().count()).isEqualTo(2);
     }
     assertThat(failures).containsOnlyKeys(damaged);
+  }
+
+  @Test
+  void smallReadsAreAnsweredWhileListsOccupyAllReadersThatTheyCanGet() throws Exception {
+    Store writer = open();
+    put(writer, "a");
+    long revision = put(writer, "b");
+    stores.removeLast().close();
+    // After a restart, no value is cached.
+    Store store = open();
+    var get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("b")).build();
+    var list = get.toBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(get.getKey());
+    var listsMayEnd = new CompletableFuture<Void>();
+    var listed = new AtomicInteger();
+    int lists = 2 * CommitLog.READERS_MAX;
+    try {
+      for (int i = 0; i < lists; i++) {
+        store.range(
+            list.setRevision(revision).build(),
+            Credentials.NONE,
+            Replies.of(
+                _ -> {
+                  listsMayEnd.join();
+                  listed.incrementAndGet();
+                },
+                Assertions::fail));
+      }
+
+      RangeResponse range = answer(reply -> store.range(get, Credentials.NONE, reply));
+      var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get));
+      TxnResponse read = answer(reply -> store.txn(txn.build(), Credentials.NONE, reply));
+
+      assertThat(range.getKvs(0).getModRevision()).isEqualTo(revision);
+      assertThat(read.getResponses(0).getResponseRange().getKvsList())
+          .isEqualTo(range.getKvsList());
+    } finally {
+      listsMayEnd.complete(null);
+    }
+    await().untilAtomic(listed, done -> assertThat(done).isEqualTo(lists));
   }
 
   @Test

@@ -2,13 +2,17 @@ package dev.rowan.dialects.server;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.rowan.dialects.CommitLog;
 import java.time.Duration;
 import javax.sql.DataSource;
 
 /** Opens an instance's pool of connections. */
 final class Pool {
-  /** Up to two connections append, two answer reads, two read the head. Each long call adds one. */
-  static final int CONNECTIONS = 5;
+  /** The connections besides those of the readers: they append, and read the head. */
+  static final int RESERVED = 3;
+
+  /** Each long call adds one. */
+  static final int CONNECTIONS = RESERVED + CommitLog.READERS_MAX;
 
   /** Two threads read the history, if the store has one. */
   static final int HISTORY_CONNECTIONS = 2;

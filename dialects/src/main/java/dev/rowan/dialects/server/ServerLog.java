@@ -83,6 +83,11 @@ public abstract class ServerLog implements FailoverLog {
     return false;
   }
 
+  @Override
+  public final int readers() {
+    return Math.clamp(database.poolMax() - Pool.RESERVED, READERS_MIN, READERS_MAX);
+  }
+
   /** Rejects a head that is older than one that was known before it was read. */
   protected interface HeadCheck {
     void accept(Head head) throws LogException.Unavailable;

@@ -1,5 +1,6 @@
 package dev.rowan.dialects.sqlite;
 
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -16,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SqliteReaders {
   /**
-   * Number of simultaneous reads, besides scans: two for requests, and one so that events and
-   * pruning don't wait for those. In WAL mode readers block nobody.
+   * Number of simultaneous reads, besides scans: one for each reader thread, and one so that events
+   * and pruning don't wait for those. In WAL mode readers block nobody.
    */
-  private static final int CONNECTIONS = 3;
+  private static final int CONNECTIONS = CommitLog.READERS_MAX + 1;
 
   private final DatabaseFile file;
   private final Interruption interruption;

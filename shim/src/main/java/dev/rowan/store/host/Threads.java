@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
 
-  /** Threads that ask the database for what is not in memory. SQLite has a connection for each. */
-  private static final int READERS = 2;
+  /** Threads that read the history. A database server's pool has a connection for each. */
+  private static final int HISTORY_READERS = 2;
 
   /** Reads that wait for a reader at most. */
   private static final int READS_WAITING_MAX = 10_000;
@@ -45,7 +45,10 @@ public final class Threads {
   /** Finds the rows for each step of pruning, and may wait for the disk. */
   public final ScheduledThreadPoolExecutor pruning;
 
+  /** Asks the database for what is not in memory. */
   public final ThreadPoolExecutor readers;
+
+  private final LimitedExecutor largeReads;
 
   /** For reads of the history, which may take longer than those of readers. */
   public final ThreadPoolExecutor history;
@@ -59,7 +62,10 @@ public final class Threads {
 
   private final Host host;
 
-  public Threads(Host host) {
+  /**
+   * @param readerThreads at least two
+   */
+  public Threads(Host host, int readerThreads) {
     this.host = host;
     int processors = Runtime.getRuntime().availableProcessors();
     timer = new ScheduledThreadPoolExecutor(1, named("rowan-timer"));
@@ -68,8 +74,9 @@ public final class Threads {
     pruning.setRemoveOnCancelPolicy(true);
     pruning.setKeepAliveTime(IDLE_MAX.toSeconds(), TimeUnit.SECONDS);
     pruning.allowCoreThreadTimeOut(true);
-    readers = pool(READERS, READS_WAITING_MAX, named("rowan-reader"));
-    history = pool(READERS, HISTORY_WAITING_MAX, named("rowan-history"));
+    readers = pool(readerThreads, READS_WAITING_MAX, named("rowan-reader"));
+    largeReads = new LimitedExecutor(readers, readerThreads - 1, READS_WAITING_MAX);
+    history = pool(HISTORY_READERS, HISTORY_WAITING_MAX, named("rowan-history"));
     hashing = pool(Math.max(1, processors / 2), HASHES_WAITING_MAX, named("rowan-passwords"));
     snapshots =
         new ThreadPoolExecutor(
@@ -141,6 +148,11 @@ public final class Threads {
     }
   }
 
+  /** Runs tasks on all {@link #readers} except one, which stays free for small reads. */
+  public Executor largeReads() {
+    return largeReads;
+  }
+
   /** Runs reads on one of the pools, and rejects those that are late. */
   public Readers readsOn(Executor pool, Duration timeout) {
     Readers reads = new Readers(pool, host.clock(), timeout);
@@ -162,6 +174,7 @@ public final class Threads {
   /** Interrupts what still runs, except the timer and pruning, which end first. */
   public void close() {
     readers.shutdownNow();
+    largeReads.clear();
     history.shutdownNow();
     snapshots.shutdownNow();
     defragmenting.shutdownNow();

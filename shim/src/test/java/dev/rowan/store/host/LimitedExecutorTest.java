@@ -41,10 +41,9 @@ final class LimitedExecutorTest {
   @Test
   void failedTaskIsReportedAndTheWaitingOnesStillRun() throws InterruptedException {
     var failure = new IllegalStateException("failed");
-    limited.execute(
-        () -> {
-          throw failure;
-        });
+    limited.execute(() -> {
+      throw failure;
+    });
     execute("b", "c");
     List<Throwable> reported = new ArrayList<>();
 
