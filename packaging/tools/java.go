@@ -10,8 +10,8 @@ const home = "/opt/rowan"
 
 // command returns the command that starts the server, the same as in the distribution's bin/rowan.
 //
-// more has flags for the JVM, separated by spaces. cluster is the value of ETCD_INITIAL_CLUSTER.
-func command(more, cluster string, terminal bool, args []string) []string {
+// more has flags for the JVM. cluster is the value of ETCD_INITIAL_CLUSTER.
+func command(more []string, cluster string, terminal bool, args []string) []string {
 	// A quorum's member loads more classes. One cache for both would cost a single server memory.
 	kind := "alone"
 	if cluster != "" || strings.Contains(" "+strings.Join(args, " "), " --initial-cluster") ||
@@ -23,7 +23,7 @@ func command(more, cluster string, terminal bool, args []string) []string {
 		command = append(command, "-XX:AOTCache="+cache)
 	}
 	command = append(command, "@"+home+"/lib/jvm.options")
-	command = append(command, strings.Fields(more)...)
+	command = append(command, more...)
 	word := "false"
 	if terminal {
 		word = "true"

@@ -64,7 +64,12 @@ func serve(args []string) error {
 	if err := settle(args); err != nil {
 		return err
 	}
-	command := command(os.Getenv("ROWAN_JAVA_OPTS"), os.Getenv("ETCD_INITIAL_CLUSTER"),
+	javaOpts := os.Getenv("ROWAN_JAVA_OPTS")
+	profile, err := profileFlags(os.Getenv("ROWAN_PROFILE"), javaOpts, memoryMiB(os.DirFS("/")))
+	if err != nil {
+		return err
+	}
+	command := command(append(profile, strings.Fields(javaOpts)...), os.Getenv("ETCD_INITIAL_CLUSTER"),
 		term.IsTerminal(2), args)
 	if os.Getenv("MALLOC_ARENA_MAX") == "" {
 		os.Setenv("MALLOC_ARENA_MAX", "2")

@@ -25,6 +25,7 @@
       <includes>
         <include>launch.sh</include>
         <include>jvm.options</include>
+        <include>small.options</include>
       </includes>
     </fileSet>
     <fileSet>

@@ -19,6 +19,49 @@ has_member() (
 )
 if has_member "$@"; then kind=quorum; fi
 
+# read_memory ROOT: sets memory to the MiB of the machine, or to the lowest limit of this process's control group
+# and its parents. Only Linux tells them. ROOT is empty, except in tests.
+read_memory() {
+  memory=2147483647
+  if [ -r "$1/proc/meminfo" ] && read -r _ kib _ <"$1/proc/meminfo"; then memory=$((kib >> 10)); fi
+  [ -r "$1/proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers group; do
+    case $controllers in
+      '') mount=$1/sys/fs/cgroup file=memory.max ;;
+      memory) mount=$1/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
+      *) continue ;;
+    esac
+    group=$group/
+    while [ -n "$group" ]; do
+      group=${group%/*}
+      if [ -r "$mount$group/$file" ] && read -r bytes <"$mount$group/$file" && [ "$bytes" != max ] &&
+        [ $((bytes >> 20)) -lt "$memory" ]; then
+        memory=$((bytes >> 20))
+      fi
+    done
+  done <"$1/proc/self/cgroup"
+}
+
+# choose_profile: sets profile from ROWAN_PROFILE, or else from memory.
+choose_profile() {
+  profile=${ROWAN_PROFILE:-}
+  case $profile in
+    small | default) ;;
+    '')
+      profile=default
+      if [ "$memory" -le 256 ]; then profile=small; fi
+      # The JVM refuses to start with two collectors.
+      for flag in ${ROWAN_JAVA_OPTS:-}; do
+        case $flag in -XX:[+-]Use*GC) profile=default ;; esac
+      done
+      ;;
+    *)
+      echo "rowan: ROWAN_PROFILE must be small or default, not \"$profile\"" >&2
+      exit 2
+      ;;
+  esac
+}
+
 # launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: becomes the server.
 # OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: folders of Netty's and SQLite's libraries,
 # unpacked at the build: else, as on macOS, every start unpacks them to the temporary directory.
@@ -46,5 +89,15 @@ launch() {
   fi
   if [ -e "$cache" ]; then set -- -XX:AOTCache="$cache" "$@"; fi
   # shellcheck disable=SC2086
-  exec "$java" "@$options" ${ROWAN_JAVA_OPTS:-} "$@"
+  set -- ${ROWAN_JAVA_OPTS:-} "$@"
+  read_memory ''
+  choose_profile
+  if [ "$profile" = small ]; then
+    # The heap is half of the memory, unless that leaves less than 96 MiB for the rest of the process. In spite of
+    # its name, this flag sets the maximum heap of a small machine.
+    percent=$((100 - 96 * 100 / memory))
+    percent=$((percent > 50 ? 50 : percent < 25 ? 25 : percent))
+    set -- "@${jar%/*}/small.options" -XX:MinRAMPercentage=$percent "$@"
+  fi
+  exec "$java" "@$options" "$@"
 }

@@ -30,7 +30,8 @@ public final class Launcher {
 
   private static final String JDK_SCRIPT = ".mvn/jdk.sh";
 
-  private static final List<String> DIST_FILES = List.of("rowan.jar", "launch.sh", "jvm.options");
+  private static final List<String> DIST_FILES =
+      List.of("rowan.jar", "launch.sh", "jvm.options", "small.options");
 
   private static final Path FOLDERS = Path.of("target", "launcher").toAbsolutePath();
 

@@ -1,6 +1,7 @@
 package dev.rowan.cli;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import dev.rowan.store.host.MemoryBudget;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
@@ -10,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Starts a concurrent collection each time the heap's old generation has grown by a third. Each
- * update makes garbage there: the value that it replaces. By itself, G1 collects it when the heap
- * is full, and on a busy machine the heap has grown to several times its usual size by then. Runs
- * on a thread of its own.
+ * Starts a collection each time the heap's old generation has grown by a third. Each update makes
+ * garbage there: the value that it replaces. By itself, the JVM collects it when the heap is full,
+ * and on a busy machine the heap has grown to several times its usual size by then. Runs on a
+ * thread of its own.
  */
 public final class CollectionTrigger {
   private static final Duration PERIOD = Duration.ofSeconds(5);
@@ -41,10 +42,11 @@ public final class CollectionTrigger {
     this.collect = collect;
   }
 
-  /** Checks the heap periodically, if the JVM has the flags of jvm.options. */
+  /** Checks the heap periodically, if the JVM has the flags of either profile. */
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-      if (pool.getName().equals("G1 Old Gen") && collectsConcurrently()) {
+      if ((pool.getName().equals("G1 Old Gen") && collectsConcurrently())
+          || (pool.getName().equals("Tenured Gen") && MemoryBudget.isSmallProfile())) {
         CollectionTrigger trigger =
             new CollectionTrigger(() -> pool.getUsage().getUsed(), System::gc);
         trigger.repeat(

@@ -6,6 +6,7 @@ import dev.rowan.follow.source.SourceLost;
 import dev.rowan.quorum.MemberFailure;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.Flags;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.telemetry.logging.Logging;
 import java.io.PrintStream;
 import java.util.List;
@@ -40,6 +41,7 @@ final class Serving {
       log.atInfo()
           .addKeyValue("client-urls", server.clientUrls())
           .addKeyValue("version", Version.rowan())
+          .addKeyValue("profile", MemoryBudget.isSmallProfile() ? "small" : "default")
           .log(READY);
       Systemd.ready(systemd);
       CollectionTrigger.start();

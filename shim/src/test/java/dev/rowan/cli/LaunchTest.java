@@ -67,6 +67,56 @@ final class LaunchTest {
     assertThat(Exec.output(launch)).isEqualTo("UTF-8\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "0::/a/b, a/b/memory.max, 134217728, 128",
+    "0::/a/b, a/memory.max, 134217728, 128",
+    "0::/, memory.max, 134217728, 128",
+    "0::/a/b, a/b/memory.max, max, 1024",
+    "0::/a/b, c/memory.max, 134217728, 1024",
+    "4:memory:/docker/1, memory/memory.limit_in_bytes, 268435456, 256",
+    "4:memory:/a, memory/a/memory.limit_in_bytes, 9223372036854771712, 1024"
+  })
+  void memoryIsTheLowestOfAllLimits(
+      String group, String file, String limit, int mib, @TempDir Path root) throws IOException {
+    write(root.resolve("proc/meminfo"), "MemTotal:  1048576 kB\nMemFree: 1 kB");
+    write(root.resolve("proc/self/cgroup"), "5:cpu:/\n" + group);
+    write(root.resolve("sys/fs/cgroup/" + file), limit);
+    String script = ". src/main/launcher/launch.sh && read_memory \"$0\" && echo $memory";
+
+    assertThat(Exec.output("sh", "-euc", script, root.toString())).isEqualTo(mib + "\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', '', 128, @options @lib/small.options -XX:MinRAMPercentage=25",
+    "'', -Xmx90m, 256, @options @lib/small.options -XX:MinRAMPercentage=50 -Xmx90m",
+    "'', '', 257, @options",
+    "'', -XX:-UseG1GC -XX:+UseZGC, 128, @options -XX:-UseG1GC -XX:+UseZGC",
+    "default, '', 128, @options",
+    "small, '', 4096, @options @lib/small.options -XX:MinRAMPercentage=50",
+    "tiny, '', 128, 'rowan: ROWAN_PROFILE must be small or default, not \"tiny\"'"
+  })
+  void profileFollowsTheMemoryUnlessItIsChosen(
+      String profile, String javaOptions, int mib, String printed) {
+    String script =
+        ". src/main/launcher/launch.sh; read_memory() { memory=$0; };"
+            + " launch echo options lib/jar native sqlite cache";
+
+    String output =
+        Exec.run(
+                "env",
+                "ROWAN_PROFILE=" + profile,
+                "ROWAN_JAVA_OPTS=" + javaOptions,
+                "sh",
+                "-euc",
+                script,
+                Integer.toString(mib))
+            .output();
+
+    assertThat(output.replaceFirst("-Drowan.terminal.*", "").strip()).isEqualTo(printed);
+  }
+
   /** The java on the PATH of macOS is a stub outside any JDK. */
   @Test
   void theJdkOfMacOsIsFound(@TempDir Path folder) throws IOException {
@@ -82,9 +132,13 @@ final class LaunchTest {
     assertThat(Exec.output(find)).isEqualTo(home + "\n");
   }
 
-  private static Path script(Path file, String commands) throws IOException {
+  private static void write(Path file, String lines) throws IOException {
     Files.createDirectories(file.getParent());
-    Files.writeString(file, "#!/bin/sh\n" + commands + "\n");
+    Files.writeString(file, lines + "\n");
+  }
+
+  private static Path script(Path file, String commands) throws IOException {
+    write(file, "#!/bin/sh\n" + commands);
     assertThat(file.toFile().setExecutable(true)).isTrue();
     return file;
   }

@@ -1,0 +1,61 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"math"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// As in launch.sh, which explains them.
+const smallMiB, outsideHeapMiB = 256, 96
+
+var namesCollector = regexp.MustCompile(`-XX:[+-]Use\w+GC\b`)
+
+// profileFlags returns the JVM's flags for the profile that ROWAN_PROFILE names, or else that suits the memory.
+func profileFlags(profile, javaOpts string, memoryMiB int64) ([]string, error) {
+	if profile != "" && profile != "small" && profile != "default" {
+		return nil, fmt.Errorf("ROWAN_PROFILE must be small or default, not %q", profile)
+	}
+	if profile == "default" || profile == "" && (memoryMiB > smallMiB || namesCollector.MatchString(javaOpts)) {
+		return nil, nil
+	}
+	percent := min(50, max(25, 100-outsideHeapMiB*100/max(1, memoryMiB)))
+	return []string{"@" + home + "/lib/small.options", fmt.Sprint("-XX:MinRAMPercentage=", percent)}, nil
+}
+
+// memoryMiB is the machine's memory, or the lowest limit of this process's control group and its parents.
+func memoryMiB(root fs.FS) int64 {
+	read := func(name string) string {
+		text, _ := fs.ReadFile(root, name)
+		return string(text)
+	}
+	least := int64(math.MaxInt32)
+	if fields := strings.Fields(read("proc/meminfo")); len(fields) > 1 {
+		if kib, err := strconv.ParseInt(fields[1], 10, 64); err == nil {
+			least = kib >> 10
+		}
+	}
+	for line := range strings.Lines(read("proc/self/cgroup")) {
+		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
+		controllers, group, _ := strings.Cut(rest, ":")
+		mount, file := "sys/fs/cgroup", "memory.max"
+		if controllers == "memory" {
+			mount, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
+		} else if controllers != "" {
+			continue
+		}
+		for group = path.Clean("/" + group); ; group = path.Dir(group) {
+			if bytes, err := strconv.ParseInt(strings.TrimSpace(read(path.Join(mount, group, file))), 10, 64); err == nil {
+				least = min(least, bytes>>20)
+			}
+			if group == "/" {
+				break
+			}
+		}
+	}
+	return least
+}
