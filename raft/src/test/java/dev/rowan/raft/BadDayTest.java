@@ -42,6 +42,25 @@ class BadDayTest {
     }
   }
 
+  /** Its log works, so it commits each proposal, but it can't answer any of them. */
+  @Test
+  void leaderWhoseStateMachineStallsStepsDown() throws Exception {
+    var timing =
+        new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofMillis(500), Duration.ofSeconds(2));
+    try (Cluster cluster = new Cluster(folder).timing(timing).begin(3)) {
+      cluster.write("before");
+      long stalled = cluster.awaitLeader();
+
+      synchronized (cluster.ledger(stalled)) {
+        var _ = cluster.propose(stalled, "held");
+        await().atMost(Cluster.PATIENCE).until(() -> cluster.awaitLeader() != stalled);
+      }
+
+      cluster.write("after");
+      cluster.awaitSame("after");
+    }
+  }
+
   /** A write must be answered while the transfer is still open. */
   @Test
   void transferToADeadMemberDoesNotHoldWritesUntilItsEnd() throws Exception {

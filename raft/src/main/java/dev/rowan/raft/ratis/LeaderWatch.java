@@ -1,6 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.PeerProgress;
+import dev.rowan.raft.RaftConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ final class LeaderWatch {
   private final SlowFlushes slowFlushes;
   private final Leadership leadership;
   private final Duration election;
+  private final Duration proposal;
   private long flushed = -1;
 
   /** When the disk last had all entries, or got more. */
@@ -41,9 +43,15 @@ final class LeaderWatch {
   /** The last time at which this member was no leader whose proposer alone stalls. */
   private long proposingNanos = System.nanoTime();
 
-  LeaderWatch(Leadership leadership, Duration election) {
+  private long applied = -1;
+
+  /** When the state machine last had all committed entries, or got more. */
+  private long appliedNanos = System.nanoTime();
+
+  LeaderWatch(Leadership leadership, RaftConfig.Timing timing) {
     this.leadership = leadership;
-    this.election = election;
+    election = timing.election();
+    proposal = timing.proposal();
     slowFlushes = new SlowFlushes(election.compareTo(SLOW_MIN) > 0 ? election : SLOW_MIN);
   }
 
@@ -57,8 +65,9 @@ final class LeaderWatch {
   }
 
   /** Returns whether this member leads and should step down. Called once a heartbeat. */
-  boolean shouldStepDown(List<PeerProgress> others) {
+  boolean shouldStepDown(List<PeerProgress> others, long appliedIndex) {
     checkDisk();
+    boolean applyingStalls = checkApplying(appliedIndex);
     // A new leader's appenders start a moment after it.
     if (!leadership.leads() || others.isEmpty()) {
       proposingNanos = System.nanoTime();
@@ -80,7 +89,7 @@ final class LeaderWatch {
       LOG.warn("this leader's disk doesn't answer, so another member should lead");
       return true;
     }
-    if (isProposerStuck(members, answering)) {
+    if (isProposerStuck(applyingStalls || proposerStalls.getAsBoolean(), members, answering)) {
       LOG.warn("this leader commits nothing while requests wait, so another member should lead");
       return true;
     }
@@ -92,14 +101,23 @@ final class LeaderWatch {
    * The others must be able to elect a leader, and must not be the cause. A proposer that has
    * waited for a leader gets some time to notice that it has one.
    */
-  private boolean isProposerStuck(Members members, Map<Long, Long> answering) {
+  private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> answering) {
     long now = System.nanoTime();
     long last = leadership.last().index();
-    if (!proposerStalls.getAsBoolean()
-        || !members.majority(id -> answering.getOrDefault(id, -1L) >= last)) {
+    if (!stalls || !members.majority(id -> answering.getOrDefault(id, -1L) >= last)) {
       proposingNanos = now;
     }
     return now - proposingNanos > election.toNanos();
+  }
+
+  /** Returns whether a committed entry has waited for so long that its proposal has failed. */
+  private boolean checkApplying(long appliedIndex) {
+    long now = System.nanoTime();
+    if (appliedIndex != applied || appliedIndex >= leadership.commitIndex()) {
+      appliedNanos = now;
+    }
+    applied = appliedIndex;
+    return now - appliedNanos > proposal.toNanos();
   }
 
   private void checkDisk() {

@@ -111,7 +111,7 @@ public final class Ratis implements AutoCloseable {
     thread = around.threads.ratis();
     events = around.events;
     roles = new Roles(leadership, internals);
-    watch = new LeaderWatch(leadership, election);
+    watch = new LeaderWatch(leadership, config.timing());
     timeout =
         new ElectionTimeout(election, max -> internals.setTimeoutMax(leadership.division(), max));
     votes = new Votes(election, timeout, leadership, roles, around.links, files, watch::diskLags);
@@ -188,7 +188,7 @@ public final class Ratis implements AutoCloseable {
     if (leadership.leaderId() != 0) {
       timeout.leaderKnown();
     }
-    if (watch.shouldStepDown(progress())) {
+    if (watch.shouldStepDown(progress(), applier.applied().index())) {
       administration.stepDown();
     }
     if (offers.waiting()) {
