@@ -21,13 +21,12 @@ var (
 	work     = flag.String("work", "", "folder for the servers' data, on the disk that is to be measured")
 	rounds   = flag.Int("rounds", 3, "rounds; each number is the median of them")
 	quick    = flag.Bool("quick", false, "few operations: to try the program itself, the numbers mean nothing")
-	million  = flag.Bool("million", false, "also start each server over 1,000,000 keys")
 	only     = flag.String("only", "", "comma separated systems to run; default all")
 	three    = flag.Bool("quorum", false, "measure three members of a quorum beside three of etcd instead")
 	shared   = flag.Bool("instances", false, "measure several instances over one database instead")
 	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
 	delay    = flag.Duration("delay", 0, "with -instances: time that is added to each round trip to PostgreSQL")
-	limit    = flag.Int("memory", 0, "with -soak: run each server in a control group with so many MiB of memory; needs root")
+	limit    = flag.Int("memory", 0, "with -soak or -small: run each server in a control group with so many MiB of memory; needs root")
 	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
 	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: seconds that are measured; default 30 and 60")
 	checks   = flag.Bool("check", false, "only check the flags")
@@ -85,10 +84,10 @@ func main() {
 }
 
 // modes are the flags that each choose what is measured.
-var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood"}
+var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood", "small", "restart"}
 
 // positive are the flags whose number must be at least 1. For most, 0 is the default and means that the flag isn't set.
-var positive = []string{"rounds", "seconds", "soak", "large", "memory", "streams"}
+var positive = []string{"rounds", "seconds", "soak", "large", "memory", "streams", "pod"}
 
 // checkFlags finds wrong flags before builds and a measurement that may take an hour.
 func checkFlags() error {
@@ -117,8 +116,14 @@ func checkFlags() error {
 	if _, err := os.Stat(filepath.Dir(*out)); err != nil {
 		return fmt.Errorf("-out needs a folder that exists: %w", err)
 	}
-	if *limit > 0 && *minutes < 1 {
-		return errors.New("-memory needs -soak")
+	if *limit > 0 && *minutes < 1 && !*smallMachine {
+		return errors.New("-memory needs -soak or -small")
+	}
+	if *smallMachine && *limit == 0 {
+		return errors.New("-small needs -memory")
+	}
+	if (*cycle != 0 || *podBytes != 0) && *nodeCounts == "" {
+		return errors.New("-cycle and -pod need -cluster")
 	}
 	if *seconds > 0 && *nodeCounts == "" && !*idle {
 		return errors.New("-seconds needs -cluster or -idle")
@@ -172,6 +177,12 @@ func run() error {
 	}
 	if *flooding {
 		return measureFloods()
+	}
+	if *smallMachine {
+		return measureSmallMachine(size)
+	}
+	if *restart {
+		return measureRestarts(size)
 	}
 	if *three {
 		return measureQuorum(size)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -110,16 +111,7 @@ func measureManyKeys(s system, size sizes, r results) error {
 	for _, line := range lines {
 		r.add(line.Workload, s.name, sample{line.OpsPerSec, line.P50Ms, line.P99Ms})
 	}
-	if !*million {
-		return nil
-	}
-	if _, err = i.load("fill", "/registry/many/", 64, 0, size.million, 512); err != nil {
-		return err
-	}
-	i.stopServer()
-	ready, err := i.startServer()
-	r.add("ready-million", s.name, sample{value: ready.Seconds() * 1000})
-	return err
+	return nil
 }
 
 // line is what load prints for a workload.
@@ -138,8 +130,14 @@ func (i *instance) load(workloads, prefix string, clients, n, keys, value int) (
 }
 
 func (i *instance) loadFor(seconds int, workloads, prefix string, clients, n, keys, value int) ([]line, error) {
-	command := i.loadCommand("-workloads", workloads, "-prefix", prefix, "-clients", strconv.Itoa(clients), "-n", strconv.Itoa(max(n, 1)), "-keys", strconv.Itoa(keys),
+	return i.runLoad("-workloads", workloads, "-prefix", prefix, "-clients", strconv.Itoa(clients), "-n", strconv.Itoa(max(n, 1)), "-keys", strconv.Itoa(keys),
 		"-value", strconv.Itoa(value), "-seconds", strconv.Itoa(seconds))
+}
+
+// runLoad returns a line for each of the arguments' -workloads.
+func (i *instance) runLoad(arguments ...string) ([]line, error) {
+	workloads := arguments[slices.Index(arguments, "-workloads")+1]
+	command := i.loadCommand(arguments...)
 	var errors bytes.Buffer
 	command.Stderr = &errors
 	began := time.Now()
@@ -234,6 +232,23 @@ func (i *instance) collecting() (float64, error) {
 		}
 	}
 	return 0, fmt.Errorf("%s/metrics tells nothing of garbage: %s", i.address, response.Status)
+}
+
+// wal is how much PostgreSQL has written to its WAL in MiB, in whole segments. Recycled segments are renamed ahead of
+// their use, so the current one is the one that was modified last.
+func (i *instance) wal() (float64, error) {
+	const segmentMiB, segmentsPerFile = 16, 256
+	entries, err := os.ReadDir(filepath.Join(i.data(), "pg_wal"))
+	var newest time.Time
+	var segments float64
+	for _, entry := range entries {
+		var timeline, high, low uint32
+		_, unnamed := fmt.Sscanf(entry.Name(), "%8x%8x%8x", &timeline, &high, &low)
+		if info, gone := entry.Info(); unnamed == nil && gone == nil && info.ModTime().After(newest) {
+			newest, segments = info.ModTime(), float64(high*segmentsPerFile+low)
+		}
+	}
+	return segments * segmentMiB, err
 }
 
 // disk is what the store takes on the disk in MiB, logs and free space in files included.

@@ -15,7 +15,11 @@ import (
 	"time"
 )
 
-var nodeCounts = flag.String("cluster", "", "measure the load of clusters with these comma separated numbers of nodes instead")
+var (
+	nodeCounts = flag.String("cluster", "", "measure the load of clusters with these comma separated numbers of nodes instead")
+	cycle      = flag.Duration("cycle", 0, "with -cluster: a pod's life and the time between compactions; default 2m and 5m")
+	podBytes   = flag.Int("pod", 0, "with -cluster: bytes of a pod; default 8192")
+)
 
 const (
 	// clusterSeconds is the default of -seconds, and clusterInterval the time that a row of a long run covers.
@@ -42,6 +46,7 @@ type period struct {
 	RenewalP99Ms   float64 `json:"renewalP99Ms"`
 
 	peak, anonymous, disk float64 // MiB of all members; peak is that of anonymous memory
+	wal                   float64 // MiB that PostgreSQL has written
 	processor             time.Duration
 }
 
@@ -134,6 +139,12 @@ func (t *trial) measure(s subject) error {
 	}
 	defer c.discard()
 	times := unlessQuick([]string{"-every=" + clusterInterval.String()}, []string{"-every=2s", "-warm=1s", "-compact=1s", "-pod-life=1s"})
+	if *cycle > 0 {
+		times = append(times, "-compact="+cycle.String(), "-pod-life="+cycle.String())
+	}
+	if *podBytes > 0 {
+		times = append(times, "-pod="+strconv.Itoa(*podBytes))
+	}
 	command := c.all().loadCommand(append(times, "-workloads=cluster", "-nodes", strconv.Itoa(t.nodes), "-seconds", strconv.Itoa(countedSeconds()))...)
 	command.Stderr = os.Stderr
 	output, err := command.StdoutPipe()
@@ -151,7 +162,7 @@ func (t *trial) measure(s subject) error {
 func (t *trial) follow(output io.Reader, c *cluster) error {
 	lines := readPeriods(output)
 	var peak, peakOfAll float64
-	var warm time.Duration
+	var warm period
 	for ticks := time.Tick(memoryGap); ; {
 		var p period
 		open := true
@@ -169,13 +180,13 @@ func (t *trial) follow(output io.Reader, c *cluster) error {
 		t.anonymous[time.Now().Unix()] = p.anonymous
 		switch p.Workload {
 		case "cluster-warm":
-			warm, t.start = p.processor, time.Now().Unix()
+			warm, t.start = p, time.Now().Unix()
 		case "cluster-interval":
 			p.peak, peak = peak, 0
 			t.intervals = append(t.intervals, p)
 			fmt.Fprintf(os.Stderr, "bench:   %.0f s: %s, %.0f MiB anonymous, %.0f MiB on disk\n", p.Seconds, latencies(p.Latencies), p.peak, p.disk)
 		case "cluster-total":
-			p.peak, p.processor = peakOfAll, p.processor-warm
+			p.peak, p.processor, p.wal = peakOfAll, p.processor-warm.processor, p.wal-warm.wal
 			t.total = p
 			return nil
 		}
@@ -197,7 +208,7 @@ func readPeriods(output io.Reader) <-chan period {
 	return lines
 }
 
-// read adds the members' memory, and for a line of load also their processor time and disk.
+// read adds the members' memory, and for a line of load also their processor time, disk and WAL.
 func (p *period) read(c *cluster) error {
 	for _, member := range c.members {
 		anonymous, err := member.status("RssAnon:")
@@ -206,6 +217,9 @@ func (p *period) read(c *cluster) error {
 			processor, failed := member.processor()
 			disk, unread := member.disk()
 			p.processor, p.disk, err = p.processor+processor, p.disk+disk, errors.Join(failed, unread)
+		}
+		if err == nil && p.Workload != "" && member.db != nil {
+			p.wal, err = member.wal()
 		}
 		if err != nil {
 			return cmp.Or(member.end(), err)

@@ -13,7 +13,8 @@ func nodesTable(trials []trial) string {
 		"A size holds if p99 is below 100 ms, the watchers end less than a second behind, and no write fails or is skipped. "+
 		"In brackets the ratio to etcd at the same size. A database's processor time and memory are not counted.\n\n",
 		machine(), countedSeconds())
-	writeHeader(&b, "nodes", "holds", "writes", "latencies", "watchers behind", "CPU for a write", "peak anonymous memory", "at the end")
+	writeHeader(&b, "nodes", "holds", "writes", "latencies", "watchers behind", "CPU for a write", "peak anonymous memory", "at the end",
+		"disk", "PostgreSQL's WAL")
 	for _, t := range trials {
 		var etcd period
 		for _, other := range trials {
@@ -28,7 +29,8 @@ func nodesTable(trials []trial) string {
 		}
 		writeCells(&b, t.name, strconv.Itoa(t.nodes), p.verdict(), rate, latencies(p.Latencies), behind,
 			cell(known(p.microsPerWrite()), known(etcd.microsPerWrite()), "µs"),
-			cell(known(p.peak), known(etcd.peak), "MiB"), cell(known(p.anonymous), known(etcd.anonymous), "MiB"))
+			cell(known(p.peak), known(etcd.peak), "MiB"), cell(known(p.anonymous), known(etcd.anonymous), "MiB"),
+			cell(known(p.disk), known(etcd.disk), "MiB"), cell(known(p.walPerMinute()), nil, "MiB/min"))
 	}
 	for _, t := range trials {
 		if t.total.FirstError != "" {
@@ -73,6 +75,13 @@ func (p period) microsPerWrite() float64 {
 		return 0
 	}
 	return float64(p.processor.Microseconds()) / float64(p.Writes)
+}
+
+func (p period) walPerMinute() float64 {
+	if p.Writes == 0 {
+		return 0
+	}
+	return p.wal / p.Seconds * 60
 }
 
 // known is a figure as a sample. Zero means that the figure wasn't measured.

@@ -40,17 +40,22 @@ var measures = []row{
 	{"restore", "restore, from a snapshot or from the archive", "ms"},
 	{"disk", "disk", "MiB"},
 	{"ready", "start to ready, empty", "ms"},
-	{"ready-million", "start to ready, many keys", "ms"},
+	{"restart", "restart, until the first read", "ms"},
+	{"apiserver-ready", "start of a kube-apiserver", "ms"},
+	{"apiserver-peak", "peak anonymous memory in its first minute", "MiB"},
+	{"small-create", "the first 20,000 creates of 1 KiB, 64 clients", "/s"},
+	{"small-list", "then lists of 10 MB, 1 client", "/s"},
+	{"small-peak", "peak anonymous memory during both", "MiB"},
 }
 
 func table(selected []system, size sizes, r results) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", machine())
 	fmt.Fprintf(&b, "Values are of 1 KiB; the store holds %d such keys before, and the memory is what it takes with them. "+
-		"List, count and disk: %d keys of 512 B. Start with many keys: %d. Median of %d rounds, latencies p50 / p99; "+
+		"List, count and disk: %d keys of 512 B. Median of %d rounds, latencies p50 / p99; "+
 		"in brackets the ratio to etcd. Every commit waits for the disk; kine over SQLite is told so (_synchronous=FULL), "+
 		"by default it does not. A database's memory is not counted.\n\n",
-		size.memoryKeys, size.keys, size.million, *rounds)
+		size.memoryKeys, size.keys, *rounds)
 	writeRows(&b, selected, r, "etcd")
 	return b.String()
 }
@@ -138,7 +143,7 @@ func machine() string {
 		rowan += ", before " + commitOf(*earlier)
 	}
 	kine := ""
-	if *minutes == 0 && !*three && !*keeping && !*console && !*backingUp && !*newcomers {
+	if *minutes == 0 && !*three && !*keeping && !*console && !*backingUp && !*newcomers && !*smallMachine && !*restart {
 		kine = "kine " + module("kine") + ", "
 	}
 	return fmt.Sprintf("Measured %s on %d cores of %s, Linux %s. Rowan %s, etcd %s, %s%s.%s",

@@ -19,14 +19,15 @@ import (
 )
 
 var (
-	nodes   = flag.Int("nodes", 30_000, "nodes of cluster")
-	warm    = flag.Duration("warm", 20*time.Second, "time before -seconds that cluster doesn't count")
-	podLife = flag.Duration("pod-life", 2*time.Minute, "age at which cluster deletes a pod")
+	nodes    = flag.Int("nodes", 30_000, "nodes of cluster")
+	warm     = flag.Duration("warm", 20*time.Second, "time before -seconds that cluster doesn't count")
+	podBytes = flag.Int("pod", 8192, "bytes of a pod of cluster")
+	podLife  = flag.Duration("pod-life", 2*time.Minute, "age at which cluster deletes a pod")
 )
 
 const (
-	leases, pods         = "/registry/leases/kube-node-lease/", "/registry/pods/"
-	leaseBytes, podBytes = 450, 8192
+	leases, pods = "/registry/leases/kube-node-lease/", "/registry/pods/"
+	leaseBytes   = 450
 
 	apiservers     = 3
 	renewEvery     = 10 * time.Second
@@ -73,7 +74,7 @@ type pod struct {
 
 // runCluster prints its lines also if the server is overloaded. That is a result, not an error.
 func runCluster() error {
-	c := &cluster{lease: make([]byte, leaseBytes), pod: make([]byte, podBytes), nodes: make([]node, *nodes)}
+	c := &cluster{lease: make([]byte, leaseBytes), pod: make([]byte, *podBytes), nodes: make([]node, *nodes)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	defer c.cancel()
 	rand.Read(c.lease)
