@@ -34,6 +34,7 @@ func start(name, log string, arguments []string) (*process, error) {
 	}
 	defer file.Close()
 	command := exec.Command(arguments[0], arguments[1:]...)
+	command.Dir = filepath.Dir(log) // Rowan over a database keeps a record in its working directory
 	command.Stdout, command.Stderr = file, file
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {

@@ -44,8 +44,11 @@ func checkouts() []checkout {
 	return all
 }
 
-// launcher is the script that starts Rowan. Its path has a slash even for the folder ".", so PATH is not searched.
-func launcher(folder string) string { return filepath.Clean(folder) + "/rowan" }
+// launcher is the absolute path of the script that starts Rowan.
+func launcher(folder string) string {
+	path, _ := filepath.Abs(filepath.Join(folder, "rowan"))
+	return path
+}
 
 // systems are all single servers, in the order of the tables.
 func systems() []system {

@@ -9,7 +9,6 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.Selection;
 import dev.rowan.store.index.KeyIndexView;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -109,7 +108,7 @@ final class RangeStream {
     KeyIndexView now = reads.index().view();
     Selection selection = Selection.of(chunkRequest(), now, now.revision(), now.compactRevision());
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
-    long bytesMax = rows.length > 1 ? ResponseRows.PIECE_BYTES : Long.MAX_VALUE;
+    long bytesMax = rows.length > 1 ? reads.values().pieceBytes() : Long.MAX_VALUE;
     if (!reads.values().read(selection.ids(), rows, bytesMax)) {
       // Large values follow small ones. The next attempt takes fewer.
       chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);

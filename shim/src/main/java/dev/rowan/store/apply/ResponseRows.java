@@ -20,11 +20,8 @@ public final class ResponseRows implements AutoCloseable {
   /** The same over a local file. Small pieces cost nothing there, and few are read twice. */
   static final int LOCAL_PIECE_ROWS = 128;
 
-  /** Bytes of a piece. A larger one is read again in smaller pieces. */
-  public static final long PIECE_BYTES = 16L << 20;
-
-  /** Rows that are read whatever their size: 12 MiB if all values have the greatest size. */
-  private static final int PIECE_ROWS_MIN = 8;
+  /** Bytes for each row of a piece that is read whatever its size. A value may have 1.5 MiB. */
+  private static final int ROW_BYTES_MAX = 2 << 20;
 
   /** An answer below this part of the limit is made even while large ones take all memory. */
   private static final int SMALL_PART = 64;
@@ -87,19 +84,21 @@ public final class ResponseRows implements AutoCloseable {
   /** Fills the gaps in {@code found}, which has one place for each id. */
   void read(long[] ids, @Nullable KeyValue[] found) throws LogException {
     int pieceRowsMax = values.isLocal() ? LOCAL_PIECE_ROWS : PIECE_ROWS;
+    long pieceBytesMax = values.pieceBytes();
+    int pieceRowsMin = Math.clamp(pieceBytesMax / ROW_BYTES_MAX, 1, pieceRowsMax);
     int pieceRows = pieceRowsMax;
     int from = 0;
     while (from < ids.length) {
       int to = Math.min(from + pieceRows, ids.length);
       @Nullable KeyValue[] rows = Arrays.copyOfRange(found, from, to);
-      long pieceBytes = rows.length <= PIECE_ROWS_MIN ? Long.MAX_VALUE : PIECE_BYTES;
+      long pieceBytes = rows.length <= pieceRowsMin ? Long.MAX_VALUE : pieceBytesMax;
       long[] piece = Arrays.copyOfRange(ids, from, to);
       boolean fit =
           events
               ? values.readEvents(piece, rows, pieceBytes)
               : values.read(piece, rows, pieceBytes);
       if (!fit) {
-        pieceRows = PIECE_ROWS_MIN;
+        pieceRows = pieceRowsMin;
         progress.run();
         continue;
       }
@@ -108,7 +107,7 @@ public final class ResponseRows implements AutoCloseable {
       long more = ValueCache.heapBytes(rows);
       count(more);
       progress.run();
-      if (more < PIECE_BYTES / 4) {
+      if (more < pieceBytesMax / 4) {
         pieceRows = Math.min(pieceRowsMax, 2 * pieceRows);
       }
     }

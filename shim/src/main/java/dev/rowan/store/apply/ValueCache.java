@@ -43,6 +43,8 @@ public final class ValueCache {
   /** Bytes of recent rows that an event loop or the hub copies for one answer. */
   private static final int COPIED_BYTES_MAX = 512 << 10;
 
+  private static final long PIECE_BYTES_MAX = 16L << 20;
+
   private final CommitLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
@@ -88,6 +90,14 @@ public final class ValueCache {
   /** Whether the log is a file on this machine. */
   boolean isLocal() {
     return log.local();
+  }
+
+  /**
+   * The bytes that a reader fetches at a time. They count towards the responses' limit only
+   * afterwards, so they are a small part of it.
+   */
+  public long pieceBytes() {
+    return Math.min(PIECE_BYTES_MAX, responseBytesMax / 16);
   }
 
   /** The memory that rows take. */

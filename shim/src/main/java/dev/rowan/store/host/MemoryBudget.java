@@ -24,14 +24,17 @@ public record MemoryBudget(
   /** Bytes of the cache in the small profile, which may also have a large heap. */
   private static final long SMALL_CACHE_BYTES_MAX = 16L << 20;
 
+  /** Heap that a small store needs besides its responses. */
+  private static final long RESERVED_BYTES = 18L << 20;
+
   /** Whether the launcher has chosen the small profile. */
   public static boolean isSmallProfile() {
     return "small".equals(System.getProperty("rowan.profile"));
   }
 
   /**
-   * The budget of a store that has the JVM's heap to itself. Responses get half of it, up to gRPC's
-   * largest message: the port would cut a connection that holds more.
+   * The budget of a store that has the JVM's heap to itself. Responses get at most half of it, up
+   * to gRPC's largest message: the port would cut a connection that holds more.
    */
   public static MemoryBudget ofHeap() {
     long heap = Runtime.getRuntime().maxMemory();
@@ -39,7 +42,7 @@ public record MemoryBudget(
     return new MemoryBudget(
         small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4),
         small ? Math.min(QUEUE_BYTES_MAX, heap / 6) : QUEUE_BYTES_MAX,
-        Math.min(Integer.MAX_VALUE, heap / 2),
+        Math.min(Integer.MAX_VALUE, Math.clamp(heap - RESERVED_BYTES, heap / 4, heap / 2)),
         Math.min(MANIFEST_BYTES_MAX, heap / 4));
   }
 

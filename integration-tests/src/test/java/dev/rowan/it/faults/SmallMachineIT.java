@@ -1,0 +1,128 @@
+package dev.rowan.it.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
+import dev.rowan.harness.Required;
+import dev.rowan.harness.ServerProcess;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.Launcher;
+import dev.rowan.it.Server;
+import dev.rowan.it.clients.KubeApiserver;
+import dev.rowan.it.clients.KubernetesApi;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The launcher's choices under a memory limit that the kernel enforces. */
+@Suite.Packages
+final class SmallMachineIT {
+  private static final ByteString VALUE = ByteString.copyFrom(new byte[1024]);
+  private static final RangeRequest LIST =
+      RangeRequest.newBuilder()
+          .setKey(ByteString.copyFromUtf8("/small/"))
+          .setRangeEnd(ByteString.copyFromUtf8("/small0"))
+          .setLimit(10_000)
+          .build();
+
+  private final Path group = controlGroup(128 << 20);
+
+  /** Creates a control group below this process's own, with version 1 or 2 of the interface. */
+  private static Path controlGroup(int limitBytes) {
+    try {
+      List<String> own = Files.readAllLines(Path.of("/proc/self/cgroup"));
+      String line =
+          own.stream().filter(each -> each.contains(":memory:")).findAny().orElse(own.getLast());
+      boolean first = line.contains(":memory:");
+      Path parent = Path.of("/sys/fs/cgroup", first ? "memory" : "", line.split(":", 3)[2]);
+      Path group = Files.createTempDirectory(parent, "rowan-");
+      Files.writeString(
+          group.resolve(first ? "memory.limit_in_bytes" : "memory.max"),
+          Integer.toString(limitBytes));
+      return group;
+    } catch (IOException e) {
+      throw Required.missing("only root on Linux may limit a process's memory: " + e);
+    }
+  }
+
+  @AfterEach
+  void removeGroup() throws IOException {
+    Files.delete(group);
+  }
+
+  private Server start() {
+    Path folder = Server.newFolder("small");
+    int port = Ports.free();
+    List<String> command =
+        List.of(
+            "sh",
+            "-c",
+            "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
+            group.toString(),
+            Launcher.script().toString(),
+            "--data-dir=" + folder.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:" + port);
+    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
+    return new Server("small", process.awaitReady(), port, folder);
+  }
+
+  @Test
+  void serverWith128MiBServesKubeApiserverAndListsOf10Megabytes() throws Exception {
+    try (Server server = start();
+        KubeApiserver apiserver = KubeApiserver.start(server);
+        Client client = server.client()) {
+      KubernetesApi.connect(apiserver).close();
+      IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch)));
+
+      for (int i = 0; i < 20; i++) {
+        assertThat(client.kv().range(LIST).getKvsCount()).isEqualTo(10_000);
+      }
+
+      assertThat(server.process().log()).contains("\"profile\":\"small\"");
+    }
+  }
+
+  @Test
+  void listsThatExceedTheHeapTogetherAreRejectedAndTheServerContinues() {
+    try (Server server = start();
+        Client client = server.client()) {
+      var put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));
+      for (int i = 0; i < 100; i++) {
+        client.kv().put(put.setKey(ByteString.copyFromUtf8("/small/" + i)).build());
+      }
+      var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
+
+      var lists = Stream.generate(() -> kv.range(LIST)).limit(20).toList();
+
+      assertThat(lists)
+          .allSatisfy(
+              list -> assertThatThrownBy(list::get).hasMessageContaining("RESOURCE_EXHAUSTED"));
+      assertThat(client.kv().range(LIST.toBuilder().setLimit(10).build()).getKvs(9).getValue())
+          .isEqualTo(put.getValue());
+    }
+  }
+
+  private static TxnRequest hundredPuts(int batch) {
+    var txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 100; i++) {
+      ByteString key = ByteString.copyFromUtf8("/small/%d-%d".formatted(batch, i));
+      txn.addSuccess(
+          RequestOp.newBuilder()
+              .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(VALUE)));
+    }
+    return txn.build();
+  }
+}
