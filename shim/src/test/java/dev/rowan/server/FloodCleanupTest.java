@@ -16,31 +16,35 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The exempt updates of a refused owner never take the reserve of the others. */
 @Suite.Clients
 final class FloodCleanupTest {
-  private static final int QUOTA_BYTES = 2 << 20;
+  private static final int QUOTA_BYTES = 1 << 20;
   private static final String OWNER = "/registry/example.com/reports/team-a/";
-  private static final String NO_ROOM =
-      OWNER + " has filled the store up to its reserve, and has no room";
-  private static final String TERMINATING = "\"deletionTimestamp\":\"2030-01-01T00:00:00Z\",";
+  private static final String NO_LIMIT = "/unused/=1MiB";
+  private static final String FILLED = OWNER + " has filled the store";
+  private static final String NO_ROOM = FILLED + " up to its reserve, and has no room";
+  private static final String DELETED = "\"deletionTimestamp\":\"2030-01-01T00:00:00Z\",";
+  private static final String FINALIZER = "\"finalizers\":[\"a\"],";
+  private static final String TERMINATING = DELETED + FINALIZER;
+
+  @TempDir Path folder;
 
   private LocalServer server;
   private KVGrpc.KVBlockingStub kv;
 
-  @BeforeEach
-  void start(@TempDir Path folder) throws Exception {
+  private void start(long quotaBytes, String limits) throws Exception {
     server =
         LocalServer.single(
             List.of(
                 "--data-dir=" + folder,
                 "--unsafe-no-fsync",
                 "--quota-policy=fair",
-                "--quota-backend-bytes=" + QUOTA_BYTES),
+                "--quota-limits=" + limits,
+                "--quota-backend-bytes=" + quotaBytes),
             SmallStore.host());
     kv = KVGrpc.newBlockingStub(server.channel());
   }
@@ -51,8 +55,10 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void deletionWhoseFinalizersStayLeavesTheReserveAndContinuesOnceTheyAreRemoved() {
-    List<String> keys = flood(object("", 20));
+  void deletionWhoseFinalizersStayLeavesTheReserveAndContinuesOnceTheyAreRemoved()
+      throws Exception {
+    start(QUOTA_BYTES, NO_LIMIT);
+    List<String> keys = flood(object(FINALIZER, 20), FILLED);
     List<String> terminating = new ArrayList<>();
 
     assertThatThrownBy(() ->
@@ -74,8 +80,9 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void encryptedObjectsThatKeepGrowingLeaveTheReserve() {
-    List<String> keys = flood(encrypted(250));
+  void encryptedObjectsThatKeepGrowingLeaveTheReserve() throws Exception {
+    start(QUOTA_BYTES, NO_LIMIT);
+    List<String> keys = flood(encrypted(250), FILLED);
 
     assertThatThrownBy(() -> keys.forEach(key -> put(key, encrypted(500))))
         .hasMessageContaining(NO_ROOM);
@@ -83,8 +90,35 @@ final class FloodCleanupTest {
     assertOthersCanWrite();
   }
 
+  @Test
+  void encryptedObjectsThatGrowBeyondTheirLimitLeaveTheReserve() throws Exception {
+    start(QUOTA_BYTES, "/registry/example.com/=" + QUOTA_BYTES * 3 / 4);
+    List<String> keys = flood(encrypted(250), "would exceed the limit");
+
+    assertThatThrownBy(() -> keys.forEach(key -> put(key, encrypted(500))))
+        .hasMessageContaining(NO_ROOM);
+
+    assertOthersCanWrite();
+  }
+
+  /** kube-apiserver sets a pod's deletion timestamp before it deletes the pod. */
+  @Test
+  void objectsWithoutFinalizersCanBeDeletedWithLittleRoomLeft() throws Exception {
+    start(QUOTA_BYTES, NO_LIMIT);
+    List<String> keys = flood(object("", 5_000), FILLED);
+    long usedBytes = server.store().bytesInUse();
+    server.close();
+    start((long) (usedBytes / 0.94), NO_LIMIT);
+
+    for (String key : keys) {
+      put(key, object(DELETED + "\"deletionGracePeriodSeconds\":30,", 5_000));
+      put(key, object(DELETED + "\"deletionGracePeriodSeconds\":10,", 5_000));
+      assertThat(kv.deleteRange(SmallStore.deletion(key)).getDeleted()).isEqualTo(1);
+    }
+  }
+
   /** Creates objects until their owner is refused, and returns their keys in a random order. */
-  private List<String> flood(String value) {
+  private List<String> flood(String value, String refusal) {
     List<String> keys = new ArrayList<>();
     try {
       while (true) {
@@ -92,7 +126,7 @@ final class FloodCleanupTest {
         keys.add(OWNER + keys.size());
       }
     } catch (StatusRuntimeException e) {
-      assertThat(e).hasMessageContaining(OWNER + " has filled the store");
+      assertThat(e).hasMessageContaining(refusal);
     }
     Collections.shuffle(keys, new Random(Seed.get()));
     return keys;

@@ -23,7 +23,7 @@ final class Json {
 
   private static final Set<String> TYPE = Set.of("apiVersion", "kind");
   private static final Set<String> IDENTITY =
-      Set.of("name", "namespace", "uid", "ownerReferences", "deletionTimestamp");
+      Set.of("name", "namespace", "uid", "ownerReferences", "deletionTimestamp", "finalizers");
 
   private Json() {}
 

@@ -232,6 +232,10 @@ public final class KubernetesObject {
     return metadata.terminating();
   }
 
+  public boolean hasFinalizers() {
+    return metadata.hasFinalizers();
+  }
+
   /** Bytes of the value that is held. */
   long bytes() {
     return content.size();

@@ -1,5 +1,6 @@
 package dev.rowan.base.kubernetes;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -7,7 +8,13 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /** The identity of an object and of its controller. Missing fields are empty. */
-record Metadata(String namespace, String name, String uid, Owner controller, boolean terminating) {
+record Metadata(
+    String namespace,
+    String name,
+    String uid,
+    Owner controller,
+    boolean terminating,
+    boolean hasFinalizers) {
   static final Metadata NONE = of(new JsonObject());
 
   /** Characters. Kubernetes' names have up to 253. */
@@ -37,7 +44,8 @@ record Metadata(String namespace, String name, String uid, Owner controller, boo
         name(metadata, "name"),
         name(metadata, "uid"),
         Owner.of(controller),
-        !Json.text(metadata, "deletionTimestamp").isEmpty());
+        !Json.text(metadata, "deletionTimestamp").isEmpty(),
+        metadata.get("finalizers") instanceof JsonArray finalizers && !finalizers.isEmpty());
   }
 
   /** Reads a name, and truncates it so that it may stay in memory and in comments. */

@@ -13,7 +13,7 @@ enum Allowance {
   /** The same by an owner whose offence the next compaction will end. */
   CHURN(Level.CROWDED, Level.WRITES_END),
 
-  /** An exempt update that doesn't shrink its object, by an owner with too many live bytes. */
+  /** An exempt update whose growth may stay, by an owner with too many live bytes. */
   OFFENDER_GROWS(Level.CROWDED, Level.OFFENDER_GROWTH_ENDS),
 
   /** Any other exempt update. */
@@ -35,13 +35,15 @@ enum Allowance {
 
   /**
    * @param blame the reason for which an ordinary write would be refused; null if there is none
+   * @param offence null unless the owner has filled the store. It may be over a limit too
    */
-  static Allowance of(Exemption exemption, Refusals.@Nullable Reason blame) {
-    boolean holdsTooMuch = blame instanceof Refusals.Offence offence && !offence.inOldRevisions();
+  static Allowance of(
+      Exemption exemption, Refusals.@Nullable Reason blame, Refusals.@Nullable Offence offence) {
+    boolean holdsTooMuch = offence != null && !offence.inOldRevisions();
     return switch (exemption) {
       case NONE -> blame == null ? ORDINARY : CHURN;
       case TERMINATES, ENCRYPTED -> holdsTooMuch ? OFFENDER_GROWS : CLEANUP;
-      case SHRINKS -> CLEANUP;
+      case SHRINKS, DELETES -> CLEANUP;
       case LEASE -> blame == null ? LEASE : OFFENDER_RENEWS;
     };
   }

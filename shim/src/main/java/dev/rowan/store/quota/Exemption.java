@@ -21,7 +21,15 @@ enum Exemption {
   /** The update makes an object smaller, as the removal of a finalizer does. */
   SHRINKS,
 
-  /** The update sets an object's deletion timestamp, or changes an object that has one. */
+  /**
+   * The update is a step in the deletion of an object without finalizers, which Kubernetes then
+   * removes by itself. Every pod is deleted this way.
+   */
+  DELETES,
+
+  /**
+   * Any other update that sets an object's deletion timestamp, or changes an object that has one.
+   */
   TERMINATES,
 
   /** The update of an encrypted object may be cleanup, as far as its size shows. */
@@ -42,8 +50,8 @@ enum Exemption {
   /** A terminating object gets new conditions and finalizers, each with its managed fields. */
   private static final int TERMINATING_GROWTH_BYTES_MAX = 4096;
 
-  /** An encrypted object is recognised only by its size. A deletion timestamp adds 90 bytes. */
-  private static final int ENCRYPTED_GROWTH_BYTES_MAX = 256;
+  /** A deletion timestamp adds 90 bytes. In an encrypted object, only that growth shows. */
+  private static final int TIMESTAMP_BYTES_MAX = 256;
 
   /** The resources of leases, below any {@code --etcd-prefix}. */
   private static final Pattern LEASES = Pattern.compile("/(|master|peerserver)leases/");
@@ -85,11 +93,21 @@ enum Exemption {
     }
     boolean fewRevisions = before.changesKept() <= REVISIONS_MAX;
     if (object.encryption() != null) {
-      return growth <= ENCRYPTED_GROWTH_BYTES_MAX && fewRevisions ? ENCRYPTED : NONE;
+      return growth <= TIMESTAMP_BYTES_MAX && fewRevisions ? ENCRYPTED : NONE;
     }
-    return object.isTerminating() && (fewRevisions || !isTerminating(batch.value(before)))
-        ? TERMINATES
-        : NONE;
+    if (!object.isTerminating()) {
+      return NONE;
+    }
+    if (object.hasFinalizers()) {
+      return fewRevisions || !isTerminating(batch.value(before)) ? TERMINATES : NONE;
+    }
+    if (!isTerminating(batch.value(before))) {
+      return growth <= TIMESTAMP_BYTES_MAX ? DELETES : TERMINATES;
+    }
+    if (!fewRevisions) {
+      return NONE;
+    }
+    return growth == 0 ? DELETES : TERMINATES;
   }
 
   private static boolean isTerminating(ByteString value) {

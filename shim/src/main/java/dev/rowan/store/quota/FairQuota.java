@@ -140,9 +140,10 @@ public final class FairQuota {
       KeyEntry before = entry == null || entry.deleted() ? null : entry;
       costBytes += bytes(put, before);
       Refusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
-      reason = reason != null ? reason : offence(put, usedBytes, view);
+      Refusals.Offence offence = offence(put, usedBytes, view);
+      reason = reason != null ? reason : offence;
       if (reason != null || usedBytes + costBytes >= Level.WRITES_END.of(quotaBytes)) {
-        requireExemption(put, before, reason, usedBytes + costBytes, batch);
+        requireExemption(put, before, reason, offence, usedBytes + costBytes, batch);
       }
     }
     admittedBytes += costBytes;
@@ -226,7 +227,7 @@ public final class FairQuota {
         && Math.min(excess, Exemption.leasesOf(put).bytes(view).kept()) <= limit / 4;
   }
 
-  private Refusals.@Nullable Reason offence(PutRequest put, long usedBytes, KeyIndexView view) {
+  private Refusals.@Nullable Offence offence(PutRequest put, long usedBytes, KeyIndexView view) {
     Map<KeyOwner, Long> offenders = currentOffenders(usedBytes, view);
     if (offenders.isEmpty()) {
       return null;
@@ -281,12 +282,14 @@ public final class FairQuota {
    * Throws the refusal of a put that an ordinary write would get, unless the put is exempt.
    *
    * @param reason null if the store as a whole lacks room
+   * @param offence null unless the owner has filled the store, whatever the reason says
    * @param usedBytes the size after the put
    */
   private void requireExemption(
       PutRequest put,
       @Nullable KeyEntry before,
       Refusals.@Nullable Reason reason,
+      Refusals.@Nullable Offence offence,
       long usedBytes,
       Batch batch)
       throws LogException {
@@ -299,19 +302,19 @@ public final class FairQuota {
     Refusals.Reason blame = exemption == Exemption.LEASE && isMinor(reason, before) ? null : reason;
     boolean compacts = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
     if (blame != null && (exemption == Exemption.NONE || before == null)) {
-      boolean compactable = blame instanceof Refusals.Offence offence && offence.inOldRevisions();
+      boolean compactable = blame instanceof Refusals.Offence blamed && blamed.inOldRevisions();
       if (!compactable || !isChurn(before)) {
         throw refusals.refuse(blame, compacts && compactable);
       }
     }
-    Allowance allowance = Allowance.of(exemption, blame);
+    Allowance allowance = Allowance.of(exemption, blame, offence);
     boolean expectsRoom = expectsRoom(batch.view());
     // The rows of a large deletion can exceed the quota, and take longer to prune than a lease
     // lasts.
     boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
     if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
-          allowance == Allowance.OFFENDER_GROWS && blame instanceof Refusals.Offence offence
+          allowance == Allowance.OFFENDER_GROWS && offence != null
               ? new Refusals.Cleanup(offence.owner())
               : new Refusals.Full(),
           expectsRoom || exemption != Exemption.NONE);

@@ -26,8 +26,8 @@ enum Level {
   CROWDED(0.9),
 
   /**
-   * An offender's objects get no more deletion timestamps, until some of them are gone. The
-   * distance to the next level exceeds the old revisions for which a compaction waits.
+   * An offender's objects with finalizers get no more deletion timestamps, until some of them are
+   * gone. The distance to the next level exceeds the old revisions for which a compaction waits.
    */
   OFFENDER_GROWTH_ENDS(0.93),
 

@@ -114,7 +114,7 @@ final class Refusals {
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
       case Cleanup(var owner) ->
-          "%s has filled the store up to its reserve, and has no room left for updates (quota %s). Remove the finalizers of its terminating objects, or raise --quota-backend-bytes"
+          "%s has filled the store up to its reserve, and has no room left for updates (quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
               .formatted(owner.text(), size(quotaBytes));
       case Leases(int leases) ->
           "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
