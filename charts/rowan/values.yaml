@@ -140,8 +140,8 @@ service:
 extraArgs: []
 #  - --auto-compaction-retention=1h
 #  - --history-retention=24h
-#  - --quota-backend-bytes=8589934592
-#  - --quota-policy=fair # recommended for Kubernetes
+#  - --quota-backend-bytes=2GiB
+#  - --quota-policy=fair # recommended for Kubernetes; a volume then needs three times the quota
 extraEnv: []
 #  - name: ETCD_LOG_LEVEL
 #    value: debug

@@ -166,7 +166,7 @@ groups:
           severity: warning
         annotations:
           summary: The store of Rowan at {{ $labels.instance }} is nearly full.
-          description: "{{ $value | humanizePercentage }} of --quota-backend-bytes is in use. At 100%, Rowan refuses puts."
+          description: "{{ $value | humanizePercentage }} of --quota-backend-bytes is in use. At 100%, Rowan refuses all puts; with the fair policy, at 95%."
           runbook: docs/troubleshooting.md#nospace
       - alert: RowanQuotaFull
         expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.94

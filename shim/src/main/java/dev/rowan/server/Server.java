@@ -30,6 +30,7 @@ import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Startup;
 import dev.rowan.store.Store;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -135,7 +136,7 @@ public final class Server implements AutoCloseable {
     Store store = new Opening(config, host, starting, stopAsked).start(mode, parts);
     store.awaitServing();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
-      warnIfLargerThanVolume(store.status().getDbSizeQuota(), file);
+      warnIfLargerThanVolume(store.status().getDbSizeQuota(), config.store(), file);
     }
     reportIfOverQuota(store);
     BackupConfig backup = config.backup();
@@ -209,7 +210,7 @@ public final class Server implements AutoCloseable {
   /** An import doesn't check the quota, and kine has none. */
   private static void reportIfOverQuota(Store store) {
     long quotaBytes = store.status().getDbSizeQuota();
-    if (quotaBytes > 0 && store.bytesInUse() > quotaBytes) {
+    if (quotaBytes > 0 && store.bytesInUse() > quotaBytes && !store.view().awaitsPruning()) {
       LOG.atError()
           .addKeyValue("quotaBytes", quotaBytes)
           .addKeyValue("bytesInUse", store.bytesInUse())
@@ -220,15 +221,18 @@ public final class Server implements AutoCloseable {
   }
 
   /** Warns if a file would fill its volume before the quota raises the alarm. */
-  private static void warnIfLargerThanVolume(long quotaBytes, Path file) {
+  private static void warnIfLargerThanVolume(long quotaBytes, StoreConfig store, Path file) {
     long room = file.toFile().getUsableSpace() + file.toFile().length();
-    if (quotaBytes > room) {
+    boolean fair = store.quotaPolicy().fair();
+    if (quotaBytes > (fair ? room / StoreConfig.QuotaPolicy.FAIR_FILE_FACTOR : room)) {
       LOG.atWarn()
           .addKeyValue("quotaBytes", quotaBytes)
           .addKeyValue("roomBytes", room)
           .log(
-              "the volume has less room than the quota, and a full volume can't be compacted."
-                  + " Set --quota-backend-bytes to half of the room, or enlarge the volume");
+              "the volume has less room than the quota may need, and a full volume can't be"
+                  + " compacted. Set --quota-backend-bytes to "
+                  + (fair ? "a quarter" : "half")
+                  + " of the room, or enlarge the volume");
     }
   }
 

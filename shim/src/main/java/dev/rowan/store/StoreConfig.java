@@ -2,6 +2,7 @@ package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.store.maintenance.Quota;
+import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Retention;
@@ -56,6 +57,9 @@ public record StoreConfig(
    * @param limits the most bytes below some prefixes; empty unless the policy is fair
    */
   public record QuotaPolicy(boolean fair, Map<ByteString, Long> limits) {
+    /** The multiple of the quota that a SQLite file may reach with the fair policy. */
+    public static final int FAIR_FILE_FACTOR = StoreSize.SPARSEST_PAGES;
+
     /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
     public static final QuotaPolicy ALARM = new QuotaPolicy(false, Map.of());
   }

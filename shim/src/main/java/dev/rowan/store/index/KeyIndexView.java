@@ -73,6 +73,11 @@ public final class KeyIndexView implements StoreView {
   }
 
   @Override
+  public boolean awaitsPruning() {
+    return root.garbageFrom <= compactRevision;
+  }
+
+  @Override
   public long position() {
     return position;
   }

@@ -29,7 +29,7 @@ public final class StoreSize {
    * SQLite merges pages that are less than a third full. The fair policy doesn't count smaller
    * gaps, because they belong to no owner and no compaction frees them.
    */
-  private static final int SPARSEST_PAGES = 3;
+  public static final int SPARSEST_PAGES = 3;
 
   private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
 

@@ -12,6 +12,9 @@ public interface StoreView {
   /** The oldest readable revision; -1 before the first compaction. */
   long compactRevision();
 
+  /** Whether the log still has rows that a compaction has made unreadable. */
+  boolean awaitsPruning();
+
   /** The number of batches in the log. */
   long position();
 
