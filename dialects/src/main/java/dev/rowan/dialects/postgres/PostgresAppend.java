@@ -110,7 +110,10 @@ final class PostgresAppend {
               .formatted(PostgresHosts.FINGERPRINT)
           + " ORDER BY position DESC LIMIT 1";
 
-  /** Takes the newest revision, the batches to remember, the ids, and twice the most rows. */
+  /**
+   * Takes the newest revision, the batches to remember, the ids, and twice the most rows. With a
+   * join, or without the meta rows' lower bound, the planner would scan whole tables.
+   */
   private static final String PRUNE_TEMPLATE =
       """
       WITH noted AS (
@@ -122,13 +125,14 @@ final class PostgresAppend {
       ), pruned AS (
         DELETE FROM {log} WHERE id = ANY (%s)
       ), trimmed AS (
-        DELETE FROM {head} WHERE position IN (
-          SELECT h.position FROM {head} h, noted WHERE h.position <= noted.forgotten_position
-          ORDER BY h.position LIMIT %s)
+        DELETE FROM {head} WHERE position = ANY (ARRAY(
+          SELECT position FROM {head} WHERE position <= (SELECT forgotten_position FROM noted)
+          ORDER BY position LIMIT %s))
       )
-      DELETE FROM {meta} WHERE (bucket, id) IN (
-        SELECT m.bucket, m.id FROM {meta} m, noted
-        WHERE m.position <= noted.forgotten_position AND m.blob IS NULL LIMIT %s)
+      DELETE FROM {meta} WHERE blob IS NULL AND ctid = ANY (ARRAY(
+        SELECT ctid FROM {meta}
+        WHERE position BETWEEN 0 AND (SELECT forgotten_position FROM noted) AND blob IS NULL
+        LIMIT %s))
       """;
 
   private static final String PRUNE = PRUNE_TEMPLATE.formatted("?", "?", "?", "?", "?");

@@ -66,6 +66,28 @@ final class PostgresUpkeepTest {
     assertThat(log.head().position()).isGreaterThan(100);
   }
 
+  /** Writers wait for each step, and a busy store has a quarter of a million heads. */
+  @Test
+  void pruningDoesNotScanTheHeadsOrTheMetaRows() throws Exception {
+    Server.execute(
+        database,
+        "INSERT INTO head SELECT p, 1, -1, p FROM generate_series(2, 20000) p;"
+            + "INSERT INTO meta SELECT 'lease', int8send(p), '', p FROM generate_series(2, 20000) p");
+    int steps = 20;
+
+    for (int i = 0; i < steps; i++) {
+      log.prune(new long[0]);
+    }
+
+    // A session reports its statistics when it ends.
+    log.close();
+    String tables = " FROM pg_stat_user_tables WHERE relname ";
+    await()
+        .until(() -> Server.number(database, "SELECT n_tup_upd" + tables + "= 'store'") >= steps);
+    String read = "SELECT sum(seq_tup_read + idx_tup_fetch)" + tables + "IN ('head', 'meta')";
+    assertThat(Server.number(database, read)).isLessThan(1_000);
+  }
+
   /** Each attempt leaves a session that waits, until the server notices the closed connection. */
   @Test
   void sessionsThatWaitForALockDoNotPileUp() throws Exception {
