@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteOpenMode;
 
 /**
  * The database file: its lock, which it holds until it is closed, its creation, and the settings of
@@ -327,6 +328,8 @@ final class DatabaseFile implements AutoCloseable {
     SQLiteConfig config = config();
     config.setReadOnly(true);
     config.setCacheSize(READER_CACHE_PAGES);
+    // The driver serializes the calls of a connection, and SQLite would lock again for each column.
+    config.setOpenMode(SQLiteOpenMode.NOMUTEX);
     return config.createConnection("jdbc:sqlite:" + path);
   }
 

@@ -127,18 +127,17 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     runs.add(run);
   }
 
-  /** The sort is stable, so the rows of a key stay in the log's order. */
   private static KeyEntry[] sort(KeyEntry[] rows) {
-    Arrays.sort(rows, IndexLoader::compare);
-    int size = 0;
-    for (KeyEntry row : rows) {
-      if (size > 0 && compare(rows[size - 1], row) == 0) {
-        rows[size - 1] = rows[size - 1].followedBy(row);
-      } else {
-        rows[size++] = row;
-      }
+    return sort(rows, 0, rows.length);
+  }
+
+  /** The JVM would take longer to compile the library's sort than to run this one. */
+  private static KeyEntry[] sort(KeyEntry[] rows, int from, int to) {
+    if (to - from <= 1) {
+      return Arrays.copyOfRange(rows, from, to);
     }
-    return trimmed(rows, size);
+    int middle = (from + to) >>> 1;
+    return merge(sort(rows, from, middle), sort(rows, middle, to));
   }
 
   private static KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
