@@ -108,8 +108,9 @@ final class SmallMachineIT {
       var lists = Stream.generate(() -> kv.range(LIST)).limit(20).toList();
 
       assertThat(lists)
-          .allSatisfy(
-              list -> assertThatThrownBy(list::get).hasMessageContaining("RESOURCE_EXHAUSTED"));
+          .allSatisfy(list ->
+              assertThatThrownBy(list::get)
+                  .hasMessageFindingMatch("larger than max|etcdserver: too many requests"));
       assertThat(client.kv().range(LIST.toBuilder().setLimit(10).build()).getKvs(9).getValue())
           .isEqualTo(put.getValue());
     }
