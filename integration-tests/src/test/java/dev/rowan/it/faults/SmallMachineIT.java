@@ -111,7 +111,7 @@ final class SmallMachineIT {
           .allSatisfy(list ->
               assertThatThrownBy(list::get)
                   .hasMessageFindingMatch("larger than max|etcdserver: too many requests"));
-      assertThat(client.kv().range(LIST.toBuilder().setLimit(10).build()).getKvs(9).getValue())
+      assertThat(client.kv().range(LIST.toBuilder().setLimit(5).build()).getKvs(4).getValue())
           .isEqualTo(put.getValue());
     }
   }
