@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * 1,000,000 random keys of 36 bytes, compact object headers, serial collector, one thread of a
  * shared 2.8 GHz Xeon, best of five rounds of {@code KeyIndexBenchmark}: 114 bytes a key with the
- * key's own 48, and 32 for a second kept change; loading all 1.2 s; a put in batches of 64 3.4 µs
+ * key's own 48, and 32 for a second kept change; inserting all 1.2 s; a put in batches of 64 3.4 µs
  * to a new and 3.8 µs to a present key, published singly 4.8 µs; a get 1.6 µs; a scan 0.03 µs a
  * row; a count of 100,000 keys 0.2 µs; garbage where there is none 3 ns.
  */
