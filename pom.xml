@@ -507,7 +507,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- ./mvnw -Plint checks all code. It compiles into folders of its own, where no unchecked class counts as up to date. -->
+      <!-- ./mvnw -Plint checks all code. It compiles into directories of its own, where no unchecked class counts as up to date. -->
       <id>lint</id>
       <modules>
         <module>packaging</module>

@@ -150,7 +150,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Builds the project in the folder embedding, with Rowan from a repository of its own. -->
+            <!-- Builds the project in the directory embedding, with Rowan from a repository of its own. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-invoker-plugin</artifactId>
             <configuration>

@@ -13,7 +13,7 @@
   <properties>
     <package.name>rowan-${project.version}-linux-${package.arch}</package.name>
     <package.arch>amd64</package.arch>
-    <!-- The same architecture in the folders of SQLite's libraries, and in the names of Netty's. -->
+    <!-- The same architecture in the directories of SQLite's libraries, and in the names of Netty's. -->
     <sqlite.arch>x86_64</sqlite.arch>
     <netty.arch>x86_64</netty.arch>
     <server.dist>${project.basedir}/../shim/target/dist</server.dist>
@@ -181,7 +181,7 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Adds the runtime and the class caches to the folder, and makes the image. -->
+            <!-- Adds the runtime and the class caches to the directory, and makes the image. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <executions>

@@ -108,7 +108,7 @@ tls:
 
 # Continuous backup; see docs/backup.md.
 backup:
-  # s3://bucket/prefix, or file:///folder on a volume that all pods share. Empty: no backup.
+  # s3://bucket/prefix, or file:///directory on a volume that all pods share. Empty: no backup.
   url: ""
   interval: 10s
   retention: 7d

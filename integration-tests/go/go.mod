@@ -186,7 +186,7 @@ require (
 	sigs.k8s.io/structured-merge-diff/v6 v6.4.2 // indirect
 )
 
-// k8s.io/kubernetes requires its own libraries at v0.0.0, from a folder of its source tree: take the releases that belong to it.
+// k8s.io/kubernetes requires its own libraries at v0.0.0, from a directory of its source tree: take the releases that belong to it.
 replace (
 	k8s.io/api => k8s.io/api v0.37.3
 	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.37.3

@@ -91,7 +91,7 @@ func settle(args []string) error {
 	volumes := mounted()
 	if len(args) > 0 && filepath.Base(args[0]) == "kine" {
 		// By default kine's data is in ./db, and in its image that is a volume. Earlier versions of this
-		// image had it below the working folder.
+		// image had it below the working directory.
 		if (slices.Contains(volumes, kines) || exists(kines+"/state.db")) && !exists("db/state.db") {
 			return os.Chdir("/")
 		}

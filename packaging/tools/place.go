@@ -10,9 +10,9 @@ import (
 
 // A volume that is mounted where another image keeps its data shows which image this one replaces.
 const (
-	// own is this image's working folder.
+	// own is this image's working directory.
 	own = "/var/lib/rowan"
-	// etcds is the working folder of etcd's image. Its data is in default.etcd there.
+	// etcds is the working directory of etcd's image. Its data is in default.etcd there.
 	etcds = "/var/lib/etcd"
 	// bitnamis is below a volume, in Bitnami's image of etcd.
 	bitnamis = "/bitnami/etcd/data"
@@ -23,7 +23,7 @@ const (
 var (
 	// locating matches flags of the server that locate its data.
 	locating = regexp.MustCompile(`^--?(data-dir|endpoint|config-file)(=|$)`)
-	// relative matches flags whose effect depends on the working folder: a relative path, or a
+	// relative matches flags whose effect depends on the working directory: a relative path, or a
 	// configuration file, which may have one.
 	relative = regexp.MustCompile(`(^| )--?(data-dir[= ]([^/]|$)|config-file[= ])`)
 	// kinesOwn matches flags that only kine has.
@@ -37,9 +37,9 @@ var (
 	database = regexp.MustCompile(`^\s*(jdbc:)?(sqlite|postgres|mysql|mariadb)`)
 )
 
-// place has the folders of a server.
+// place has the directories of a server.
 type place struct {
-	// folder is the working folder; empty for the current one.
+	// directory is the working directory; empty for the current one.
 	folder string
 	// dataDir is the default of --data-dir; empty for the server's own.
 	dataDir string
@@ -55,14 +55,14 @@ func isKine(args []string, getenv func(string) string, volumes []string) bool {
 		slices.ContainsFunc(args, kinesOwn.MatchString) && !hasOwn(volumes)
 }
 
-// find returns the folders of a server that replaces an etcd.
+// find returns the directories of a server that replaces an etcd.
 func find(args []string, getenv func(string) string, volumes []string) place {
 	inFolder := isRelative(args, getenv)
 	if hasOwn(volumes) || (isLocated(args, getenv, volumes) && !inFolder) {
 		return place{}
 	}
 	for _, volume := range volumes {
-		// The working folder of etcd's image was / once.
+		// The working directory of etcd's image was / once.
 		isDefault := path.Ext(volume) == ".etcd" && slices.Contains([]string{"/", etcds}, path.Dir(volume))
 		switch {
 		case volume == etcds:
@@ -70,7 +70,7 @@ func find(args []string, getenv func(string) string, volumes []string) place {
 		case inFolder && isDefault:
 			return place{folder: path.Dir(volume)}
 		case inFolder:
-			// Other images have no working folder with data.
+			// Other images have no working directory with data.
 		case isDefault:
 			return place{dataDir: volume}
 		case isBelow(bitnamis, volume):
@@ -87,7 +87,7 @@ func isLocated(args []string, getenv func(string) string, volumes []string) bool
 		database.MatchString(getenv("ETCD_ENDPOINT")) || hasOwn(volumes)
 }
 
-// isRelative reports whether the location of the data depends on the working folder.
+// isRelative reports whether the location of the data depends on the working directory.
 func isRelative(args []string, getenv func(string) string) bool {
 	folder := getenv("ETCD_DATA_DIR")
 	return relative.MatchString(strings.Join(args, " ")) || getenv("ETCD_CONFIG_FILE") != "" ||
@@ -101,12 +101,12 @@ func hasOwn(volumes []string) bool {
 	})
 }
 
-// isBelow compares folders. Nothing is below /, which every container has.
+// isBelow compares directories. Nothing is below /, which every container has.
 func isBelow(inner, outer string) bool {
 	return strings.HasPrefix(inner+"/", outer+"/")
 }
 
-// mounted lists the folders at which something is mounted.
+// mounted lists the directories at which something is mounted.
 func mounted() []string {
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {

@@ -91,7 +91,7 @@ func TestACommandMayBeginWithAnotherProgram(t *testing.T) {
 }
 
 func TestAVolumeShowsWhichImageIsReplaced(t *testing.T) {
-	etcd := "the working folder is " + etcds
+	etcd := "the working directory is " + etcds
 	for _, c := range []struct{ args, variables, volumes, want string }{
 		{"", "", "/ /proc /etc/hosts", ""},
 		{"", "ETCD_ENDPOINT=http://etcd:2379", "/ /bitnami/etcd", "/bitnami/etcd/data"},
@@ -139,7 +139,7 @@ func TestAVolumeShowsWhichImageIsReplaced(t *testing.T) {
 		got := find(args, getenv, volumes)
 		said := got.dataDir
 		if got.folder != "" {
-			said = "the working folder is " + got.folder
+			said = "the working directory is " + got.folder
 		}
 		if isKine(args, getenv, volumes) {
 			said = "kine"

@@ -34,7 +34,7 @@
 {{- end }}
 {{- with .Values.backup }}
 {{- if and (not .url) (or .restoreIfEmpty .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName (.s3).kmsKeyId) }}
-{{- fail "backup.url is empty, but other values of backup are set: expected s3://bucket/prefix or file:///folder" }}
+{{- fail "backup.url is empty, but other values of backup are set: expected s3://bucket/prefix or file:///directory" }}
 {{- end }}
 {{- if and .restoreIfEmpty (eq $.Values.mode "quorum") }}
 {{- fail "backup.restoreIfEmpty is true, but a quorum is restored by hand: expected false, or mode database" }}

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-var backingUp = flag.Bool("backup", false, "measure what a continuous backup into a folder costs, and its restore, instead")
+var backingUp = flag.Bool("backup", false, "measure what a continuous backup into a directory costs, and its restore, instead")
 
 // backupInterval is Rowan's default. Each run of load lasts two of them.
 const backupInterval = 10 * time.Second

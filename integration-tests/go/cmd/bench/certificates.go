@@ -20,7 +20,7 @@ import (
 // keyBits is the size of the RSA keys that kubeadm makes.
 const keyBits = 2048
 
-// authority issues three certificates, each in a folder of its name: server, peer and client.
+// authority issues three certificates, each in a directory of its name: server, peer and client.
 type authority struct {
 	folder string
 	own    *x509.Certificate
@@ -72,7 +72,7 @@ func (a *authority) sign(template *x509.Certificate, key *rsa.PrivateKey) ([]byt
 // renew replaces the servers' certificate.
 func (a *authority) renew() error { return a.issue("server") }
 
-// issue writes a certificate and its key at once, as a volume of Kubernetes does: by a link to their folder.
+// issue writes a certificate and its key at once, as a volume of Kubernetes does: by a link to their directory.
 func (a *authority) issue(name string) error {
 	key, err := rsa.GenerateKey(rand.Reader, keyBits)
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 
 var (
 	root     = flag.String("root", ".", "Rowan's repository")
-	bin      = flag.String("bin", "", "folder of etcd, etcdctl, kine, kube-apiserver and load")
-	postgres = flag.String("postgres", "", "folder of PostgreSQL's programs, with initdb and postgres")
-	work     = flag.String("work", "", "folder for the servers' data, on the disk that is to be measured")
+	bin      = flag.String("bin", "", "directory of etcd, etcdctl, kine, kube-apiserver and load")
+	postgres = flag.String("postgres", "", "directory of PostgreSQL's programs, with initdb and postgres")
+	work     = flag.String("work", "", "directory for the servers' data, on the disk that is to be measured")
 	rounds   = flag.Int("rounds", 3, "rounds; each number is the median of them")
 	quick    = flag.Bool("quick", false, "few operations: to try the program itself, the numbers mean nothing")
 	only     = flag.String("only", "", "comma separated systems to run; default all")
@@ -114,7 +114,7 @@ func checkFlags() error {
 		return err
 	}
 	if _, err := os.Stat(filepath.Dir(*out)); err != nil {
-		return fmt.Errorf("-out needs a folder that exists: %w", err)
+		return fmt.Errorf("-out needs a directory that exists: %w", err)
 	}
 	if *limit > 0 && *minutes < 1 && !*smallMachine {
 		return errors.New("-memory needs -soak or -small")

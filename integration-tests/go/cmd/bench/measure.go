@@ -182,7 +182,7 @@ func (i *instance) status(name string) (float64, error) {
 	return kib / 1024, err
 }
 
-// procNumber is the number after a name in a file of the server's folder in /proc.
+// procNumber is the number after a name in a file of the server's directory in /proc.
 func (i *instance) procNumber(file, name string) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", i.server.command.Process.Pid, file))
 	if err != nil {

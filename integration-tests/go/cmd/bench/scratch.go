@@ -10,10 +10,10 @@ import (
 
 const scratchPrefix = "run-"
 
-// scratch is the folder of this run's stores and certificates. Its name has the id of the process.
+// scratch is the directory of this run's stores and certificates. Its name has the id of the process.
 var scratch string
 
-// makeScratch also deletes the folders of runs that were interrupted. Their stores may take gigabytes.
+// makeScratch also deletes the directories of runs that were interrupted. Their stores may take gigabytes.
 func makeScratch(parent string) (string, error) {
 	entries, err := os.ReadDir(parent)
 	if err != nil {

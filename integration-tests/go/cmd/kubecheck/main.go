@@ -49,7 +49,7 @@ import (
 )
 
 var (
-	dir       = flag.String("dir", "", "folder of the files that prepare writes, and kube-apiserver's --cert-dir")
+	dir       = flag.String("dir", "", "directory of the files that prepare writes, and kube-apiserver's --cert-dir")
 	phase     = flag.String("phase", "", "prepare, basics or watch-through-restart")
 	server    = flag.String("server", "https://127.0.0.1:6443", "address of kube-apiserver")
 	timeout   = flag.Duration("timeout", 15*time.Minute, "the phase fails after so long")

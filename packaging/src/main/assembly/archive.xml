@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The finished folder as a tar. Each file gets project.build.outputTimestamp, which the class caches expect of the jars. -->
+<!-- The finished directory as a tar. Each file gets project.build.outputTimestamp, which the class caches expect of the jars. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
   <id>archive</id>
   <formats>

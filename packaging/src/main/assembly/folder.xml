@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The folder that users unpack, except the parts that Distribution adds. -->
+<!-- The directory that users unpack, except the parts that Distribution adds. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
   <id>folder</id>
   <formats>

@@ -63,7 +63,7 @@ choose_profile() {
 }
 
 # launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: becomes the server.
-# OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: folders of Netty's and SQLite's libraries,
+# OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: directories of Netty's and SQLite's libraries,
 # unpacked at the build: else, as on macOS, every start unpacks them to the temporary directory.
 launch() {
   java=$1 options=$2 jar=$3 native=$4 sqlite=$5 cache=$6

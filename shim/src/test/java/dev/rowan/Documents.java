@@ -32,7 +32,7 @@ public final class Documents {
   private Documents() {}
 
   /**
-   * All that users and contributors read, in the folder of documents and beside what they are
+   * All that users and contributors read, in the directory of documents and beside what they are
    * about.
    */
   static List<Path> all() throws IOException {

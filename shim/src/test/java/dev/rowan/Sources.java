@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /** The project's own Java files, for tests that read them. */
 final class Sources {
-  /** The project's folder: tests run in their module's. */
+  /** The project's directory: tests run in their module's. */
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   private static final List<String> MODULES =

@@ -69,7 +69,7 @@ public final class Schema {
    * Runs the missing migrations. Instances that start at the same time wait for each other. The
    * transaction that creates the tables also creates the cluster id and the first head.
    *
-   * @param dialect the folder of the migrations, such as {@code mysql}
+   * @param dialect the directory of the migrations, such as {@code mysql}
    * @param version the last migration to run
    */
   public static void migrate(DataSource source, String dialect, int version)

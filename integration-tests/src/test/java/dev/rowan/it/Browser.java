@@ -211,7 +211,7 @@ public final class Browser implements AutoCloseable {
     return lines;
   }
 
-  /** The folder for downloads. */
+  /** The directory for downloads. */
   public Path downloads() {
     return folder.resolve("downloads");
   }

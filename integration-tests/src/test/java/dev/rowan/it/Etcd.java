@@ -17,15 +17,15 @@ public final class Etcd {
 
   private Etcd() {}
 
-  /** Starts a server with a new data folder, and waits until it is ready. */
+  /** Starts a server with a new data directory, and waits until it is ready. */
   public static Server start(String... flags) {
     return over(Server.newFolder("etcd"), Ports.free(), flags);
   }
 
   /**
-   * Starts a server whose data folder may already exist, and waits until it is ready.
+   * Starts a server whose data directory may already exist, and waits until it is ready.
    *
-   * @param folder the parent of the data folder, {@code data}
+   * @param folder the parent of the data directory, {@code data}
    */
   public static Server over(Path folder, int peerPort, String... flags) {
     int port = Ports.free();
@@ -57,7 +57,7 @@ public final class Etcd {
   }
 
   /**
-   * Starts a cluster member with a new folder. Returns at once.
+   * Starts a cluster member with a new directory. Returns at once.
    *
    * @param port the client port
    * @param listen the peer port

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
- * build during the tests. It therefore runs in a folder that holds the packaged server and no
- * sources. All test JVMs share that folder and its class caches.
+ * build during the tests. It therefore runs in a directory that holds the packaged server and no
+ * sources. All test JVMs share that directory and its class caches.
  */
 public final class Launcher {
   private static final Path DIST =
@@ -55,13 +55,13 @@ public final class Launcher {
     return new Server("launcher", process.awaitReady(), port, folder);
   }
 
-  /** The script, in the folder that holds the packaged server. */
+  /** The script, in the directory that holds the packaged server. */
   public static Path script() {
     return Once.SCRIPT;
   }
 
   /**
-   * Copies the script to another folder and links the same build there. The caller may add sources.
+   * Copies the script to another directory and links the same build there. The caller may add sources.
    */
   public static Path copy(Path folder) throws IOException {
     Path built = Once.SCRIPT.resolveSibling("shim/target/dist");
@@ -72,7 +72,7 @@ public final class Launcher {
   }
 
   /**
-   * Copies the script and the build to another folder, without class caches. Returns the script.
+   * Copies the script and the build to another directory, without class caches. Returns the script.
    */
   public static Path untrained(Path folder) throws IOException {
     Path copy = Files.createDirectories(folder.resolve("shim/target/dist"));
@@ -99,7 +99,7 @@ public final class Launcher {
     return command;
   }
 
-  /** Prepares the folder once per JVM. */
+  /** Prepares the directory once per JVM. */
   private static final class Once {
     static final Path SCRIPT = make();
 
@@ -125,7 +125,7 @@ public final class Launcher {
       }
     }
 
-    /** When the newest jar or script was modified, so that each change gets its own folder. */
+    /** When the newest jar or script was modified, so that each change gets its own directory. */
     private static long built() throws IOException {
       List<Path> parts = new ArrayList<>(List.of(ROOT.resolve("rowan"), ROOT.resolve(JDK_SCRIPT)));
       DIST_FILES.forEach(file -> parts.add(DIST.resolve(file)));

@@ -112,7 +112,7 @@ public final class Rowan {
         Launcher.command(List.of(), arguments), Server.newFolder("command").resolve("log"));
   }
 
-  /** Starts a new quorum, and waits until all members are ready. Each member has its own folder. */
+  /** Starts a new quorum, and waits until all members are ready. Each member has its own directory. */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
         count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags).awaitReady());
@@ -126,7 +126,7 @@ public final class Rowan {
   }
 
   /**
-   * Starts a quorum member with a new folder. Returns at once.
+   * Starts a quorum member with a new directory. Returns at once.
    *
    * @param jvm JVM flags
    * @param port the client port
@@ -143,7 +143,7 @@ public final class Rowan {
     return new Server("rowan-member", process, port, folder);
   }
 
-  /** Starts a quorum member whose data is in the given folder. Returns at once. */
+  /** Starts a quorum member whose data is in the given directory. Returns at once. */
   public static Server member(Path folder, int port, String... flags) {
     String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
     return new Server("rowan-member", launch(folder, port, endpoint, flags), port, folder);

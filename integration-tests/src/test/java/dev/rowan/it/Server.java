@@ -93,7 +93,7 @@ public record Server(String name, Running running, int port, Path folder, List<S
     }
   }
 
-  /** Creates an empty folder for a server's data and log. */
+  /** Creates an empty directory for a server's data and log. */
   public static Path newFolder(String name) {
     return Folders.kept(name);
   }

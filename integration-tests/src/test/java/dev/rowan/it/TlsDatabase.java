@@ -25,7 +25,7 @@ public record TlsDatabase(
     MARIADB
   }
 
-  /** Starts a database, and writes the client's files to the folder. */
+  /** Starts a database, and writes the client's files to the directory. */
   public static TlsDatabase start(Product product, Path folder) {
     Authority authority = new Authority();
     Path root = authority.writeRoot(folder);

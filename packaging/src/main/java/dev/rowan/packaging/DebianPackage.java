@@ -122,7 +122,7 @@ record DebianPackage(String version, Path file) {
   }
 
   /**
-   * Unpacks files into a folder and returns them. Skips links.
+   * Unpacks files into a directory and returns them. Skips links.
    *
    * @param wanted selects files by their paths, without a leading dot or slash
    */

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The folder that users unpack, with bin, lib, runtime and documents.
+ * The directory that users unpack, with bin, lib, runtime and documents.
  *
  * @param folder where the build creates it
  */
@@ -22,7 +22,7 @@ record Distribution(Path folder) {
   private static final int TRAININGS_MAX = 3;
 
   /**
-   * Adds the runtime, the list of parts, the manual and the class caches to the assembled folder.
+   * Adds the runtime, the list of parts, the manual and the class caches to the assembled directory.
    */
   void complete(Inputs inputs) throws IOException, InterruptedException {
     Path lib = folder.resolve("lib");

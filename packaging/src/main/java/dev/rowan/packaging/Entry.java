@@ -14,12 +14,12 @@ sealed interface Entry {
   /** Mode of files that everybody may read. */
   int PLAIN = 0644;
 
-  /** Mode of programs and folders that everybody may use. */
+  /** Mode of programs and directories that everybody may use. */
   int OPEN = 0755;
 
   String path();
 
-  /** A folder with the user id of its owner. */
+  /** A directory with the user id of its owner. */
   record Folder(String path, int mode, int owner) implements Entry {
     static Folder of(String path) {
       return new Folder(path, OPEN, ROOT);
@@ -35,7 +35,7 @@ sealed interface Entry {
   /** A symbolic link. */
   record Link(String path, String target) implements Entry {}
 
-  /** Lists a folder's files below another path. Their modes don't depend on the build machine. */
+  /** Lists a directory's files below another path. Their modes don't depend on the build machine. */
   static List<Entry> tree(Path folder, String below) throws IOException {
     List<Entry> entries = new ArrayList<>();
     try (Stream<Path> paths = Files.walk(folder)) {

@@ -12,7 +12,7 @@ import java.util.Map;
  * and one static program. That program starts the server when it is called as /bin/rowan, /bin/etcd
  * or /bin/kine. It also provides /bin/sh and the few commands that scripts need.
  *
- * @param work a folder for temporary files
+ * @param work a directory for temporary files
  */
 record Image(Distribution distribution, Path work) {
   private static final String HOME = "opt/rowan";
@@ -70,7 +70,7 @@ record Image(Distribution distribution, Path work) {
     entries.add(new Entry.Text("etc/nsswitch.conf", Entry.PLAIN, "hosts: files dns\n"));
     entries.add(new Entry.File("bin/sh", Entry.OPEN, buildProgram(inputs, "sh", ".")));
     PROGRAMS.forEach(name -> entries.add(new Entry.Link("bin/" + name, "sh")));
-    // etcd's image has its programs in this folder.
+    // etcd's image has its programs in this directory.
     for (String folder : List.of("usr", "usr/local", "usr/local/bin")) {
       entries.add(Entry.Folder.of(folder));
     }

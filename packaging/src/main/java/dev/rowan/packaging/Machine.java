@@ -18,7 +18,7 @@ enum Machine {
   /** Matches Java's names. */
   private final String java;
 
-  /** The folder of Debian's libraries in lib. */
+  /** The directory of Debian's libraries in lib. */
   final String triplet;
 
   /** Path of glibc's program loader, without the leading slash. */

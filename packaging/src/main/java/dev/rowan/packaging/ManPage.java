@@ -23,7 +23,7 @@ final class ManPage {
     page.append(
         """
         .SH FILES
-        Data is in ${name}.rowan in the working folder unless a flag says otherwise.
+        Data is in ${name}.rowan in the working directory unless a flag says otherwise.
         .SH SEE ALSO
         .BR etcdctl (1)
         """);

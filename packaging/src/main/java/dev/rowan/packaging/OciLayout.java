@@ -34,7 +34,7 @@ final class OciLayout {
   private final List<Blob> layers = new ArrayList<>();
   private final List<String> contents = new ArrayList<>();
 
-  /** Makes an image without layers. The folder holds the layers until the image is written. */
+  /** Makes an image without layers. The directory holds the layers until the image is written. */
   OciLayout(Path work, Instant time) {
     this.work = work;
     this.time = time;

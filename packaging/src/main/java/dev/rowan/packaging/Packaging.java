@@ -7,15 +7,15 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.stream.Stream;
 
-/** Completes the folder that the assembly plugin has begun, and makes the image of it. */
+/** Completes the directory that the assembly plugin has begun, and makes the image of it. */
 final class Packaging {
   private Packaging() {}
 
   /**
-   * Runs in the folder of this module.
+   * Runs in the directory of this module.
    *
-   * @param args the distribution's folder, the project's version, the modification time of all
-   *     files, a folder for downloads, and whether a missing image fails the build
+   * @param args the distribution's directory, the project's version, the modification time of all
+   *     files, a directory for downloads, and whether a missing image fails the build
    */
   public static void main(String[] args) throws IOException, InterruptedException {
     Path folder = Path.of(args[0]);

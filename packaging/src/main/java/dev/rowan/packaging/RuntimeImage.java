@@ -69,7 +69,7 @@ final class RuntimeImage {
     return modules;
   }
 
-  /** Makes a runtime in a new folder. */
+  /** Makes a runtime in a new directory. */
   static void make(Set<String> modules, Path folder) {
     run(
         "jlink",

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * the image.
  *
  * @param version the version of Debian's package
- * @param files the unpacked libraries, in one folder
+ * @param files the unpacked libraries, in one directory
  * @param letters the characters of the locale C.UTF-8, so that file names may have any letter
  */
 record SystemLibraries(Machine machine, String version, List<Path> files, Path letters) {

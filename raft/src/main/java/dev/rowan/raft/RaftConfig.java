@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param folder of the log; created if it is missing
  * @param listeners for the other members; at least one
  * @param peers the first members of a new cluster, the same on all of them; empty for a member that
- *     joins. Ignored once the folder has a log
+ *     joins. Ignored once the directory has a log
  * @param tls null if this member has no certificate
  */
 public record RaftConfig(
@@ -37,14 +37,14 @@ public record RaftConfig(
    */
   public record Listener(SocketAddress address, boolean secure) {}
 
-  /** How to use the folder. */
+  /** How to use the directory. */
   public enum Start {
-    /** Begins a cluster of {@code peers}, or continues with the folder's log. */
+    /** Begins a cluster of {@code peers}, or continues with the directory's log. */
     NEW,
-    /** Waits to be added to a cluster, or continues with the folder's log. */
+    /** Waits to be added to a cluster, or continues with the directory's log. */
     JOIN,
     /**
-     * Continues with the folder's log as the only member, because the others are lost. All of the
+     * Continues with the directory's log as the only member, because the others are lost. All of the
      * log counts as committed. The others must never come back.
      */
     FORCE_NEW

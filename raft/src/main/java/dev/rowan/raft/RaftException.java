@@ -23,7 +23,7 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** The folder belongs to another cluster or member, or its owner is unknown. */
+  /** The directory belongs to another cluster or member, or its owner is unknown. */
   public static final class WrongFolder extends RaftException {
     public WrongFolder(String message) {
       super(message);

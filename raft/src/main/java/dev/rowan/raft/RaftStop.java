@@ -5,7 +5,7 @@ public sealed interface RaftStop {
   /** The application closed it. */
   record Closed() implements RaftStop {}
 
-  /** The others removed it. Its id and its folder can't be used again. */
+  /** The others removed it. Its id and its directory can't be used again. */
   record Removed() implements RaftStop {}
 
   /** Its disk or its state machine failed. The process should end. */

@@ -17,7 +17,7 @@
  * }</pre>
  *
  * <p>This package has the types that the application uses. {@code ratis} adapts Ratis, {@code
- * files} checks the member's folder, and {@code transport} has the connections between members.
+ * files} checks the member's directory, and {@code transport} has the connections between members.
  * {@code member} puts them together.
  *
  * <p><b>A write.</b> {@link dev.rowan.raft.RaftMember#propose} appends the entry to Ratis' log, if

@@ -11,7 +11,7 @@ import java.util.concurrent.Semaphore;
 
 /**
  * A member in a process of its own, to be killed: proposes without end while it leads, and prints
- * each text once it is acknowledged. Arguments: its id, a prefix, a folder, the ports of all.
+ * each text once it is acknowledged. Arguments: its id, a prefix, a directory, the ports of all.
  */
 final class CrashingMember {
   private static final int PENDING_MAX = 50;

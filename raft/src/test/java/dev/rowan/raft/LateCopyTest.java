@@ -136,7 +136,7 @@ class LateCopyTest {
     }
   }
 
-  /** As if the process ended before it had written the copy's members into the log's folder. */
+  /** As if the process ended before it had written the copy's members into the log's directory. */
   private static void forgetMembers(Path folder) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       Files.delete(files.filter(file -> file.endsWith("raft-meta.conf")).findFirst().orElseThrow());

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Folders that released versions wrote. */
+/** Directories that released versions wrote. */
 @Suite.Ci
 class OlderVersionTest {
   @TempDir Path folder;

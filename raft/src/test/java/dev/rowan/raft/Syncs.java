@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import jdk.jfr.consumer.RecordingStream;
 
-/** The files and folders that this process syncs, as the JDK records them. */
+/** The files and directories that this process syncs, as the JDK records them. */
 public final class Syncs implements AutoCloseable {
   private static final String SYNC = "jdk.FileForce";
 

@@ -29,13 +29,13 @@ final class ArchiveOptions {
       Usage: rowan backup list [URL] [flags]
              rowan backup verify [URL] [flags]
 
-      Reads the archive that a server writes with --backup-url: s3://bucket/prefix or file:///folder.
+      Reads the archive that a server writes with --backup-url: s3://bucket/prefix or file:///directory.
       Without URL, ETCD_BACKUP_URL counts.
 
         list
             Shows the times and revisions that rowan restore --at can restore.
         verify
-            Downloads each generation into the temporary folder, and checks all its objects. Ends
+            Downloads each generation into the temporary directory, and checks all its objects. Ends
             with status 1 if one is missing or damaged.
       """;
 
@@ -67,7 +67,7 @@ final class ArchiveOptions {
 
   static ArchiveConfig archive(FlagValue url, Arguments given, Map<String, String> env)
       throws UsageException {
-    // The variables of a server over S3 must not keep a command from reading a folder.
+    // The variables of a server over S3 must not keep a command from reading a directory.
     boolean folder = url.text().startsWith("file:");
     Map<String, String> variables = new HashMap<>(env);
     variables.keySet().removeIf(name -> folder && name.contains("_BACKUP_S3_"));

@@ -121,7 +121,7 @@ enum CommandFlag {
       RESTORE),
   BACKUP_URL(
       Flag.BACKUP_URL,
-      "The archive to read: s3://bucket/prefix or file:///folder.",
+      "The archive to read: s3://bucket/prefix or file:///directory.",
       BACKUP,
       EXPORT),
   BACKUP_KEY_FILE(Flag.BACKUP_KEY_FILE, "Keys of an encrypted archive.", Of.ARCHIVES),

@@ -28,12 +28,12 @@ public final class Main {
    */
   private static final String ADDRESS_SECONDS = "sun.net.inetaddr.ttl";
 
-  /** The folder of SQLite's unpacked library, which the launchers name. */
+  /** The directory of SQLite's unpacked library, which the launchers name. */
   private static final String SQLITE_LIBRARY = "org.sqlite.lib.path";
 
   /**
-   * The folder in which SQLite's driver deletes all files that begin with its name and version. By
-   * default that is the temporary folder of all programs.
+   * The directory in which SQLite's driver deletes all files that begin with its name and version. By
+   * default that is the temporary directory of all programs.
    */
   private static final String SQLITE_TEMPORARY = "org.sqlite.tmpdir";
 

@@ -32,7 +32,7 @@ final class RestoreOptions {
       Restores an etcd snapshot file, as etcdctl snapshot save writes it, or the data directory of a
       stopped etcd into an empty store: keys with every revision, leases, users, roles and alarms.
       The snapshot may be in a ZIP archive, as K3s compresses it.
-      With s3://bucket/prefix or file:///folder it restores the archive of --backup-url.
+      With s3://bucket/prefix or file:///directory it restores the archive of --backup-url.
       If the restore fails, the store stays empty.
 
       With --initial-cluster it restores one member of a new quorum. Run it for each member, with
@@ -64,7 +64,7 @@ final class RestoreOptions {
       return archive(
           given, env, new ArchiveRestore.Target(endpoint, QuorumOptions.seeded(target, endpoint)));
     }
-    String needs = "the URL of an archive: s3://bucket/prefix or file:///folder";
+    String needs = "the URL of an archive: s3://bucket/prefix or file:///directory";
     ArchiveOptions.rejectAccess(given, needs);
     if (CommandFlag.AT.isIn(given)) {
       throw new UsageException("--at needs " + needs);

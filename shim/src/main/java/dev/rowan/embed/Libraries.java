@@ -13,7 +13,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server with its libraries. The jar rowan-embedded has them as jars in a folder of its
+ * Loads the server with its libraries. The jar rowan-embedded has them as jars in a directory of its
  * own. They get a class loader that shares only the JDK and SLF4J with the program. Renaming their
  * packages would not do: SQLite's native library knows its classes by name. Any thread.
  */

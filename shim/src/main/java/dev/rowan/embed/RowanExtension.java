@@ -46,7 +46,7 @@ public final class RowanExtension
   /**
    * Configures the server.
    *
-   * @param flags as for {@link EmbeddedRowan#start}. By default, the store is in a temporary folder
+   * @param flags as for {@link EmbeddedRowan#start}. By default, the store is in a temporary directory
    *     and is not synced to disk
    */
   public RowanExtension(String... flags) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * and the responses of running members decide. Blocks on those responses.
  *
  * <p>A member that lost its data must not come back under the same id, because it could vote twice
- * in a term. So a member with an empty folder is rejected if the others know that it has run
+ * in a term. So a member with an empty directory is rejected if the others know that it has run
  * before. That check works only while another member runs.
  */
 public final class Bootstrap {

@@ -13,16 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the first start of a member that has data already, but no log. Afterwards its folder has
+ * Prepares the first start of a member that has data already, but no log. Afterwards its directory has
  * its identity and the first members, and {@link Bootstrap} continues with these.
  *
  * <pre>
- * restored as a member        the folder has both
- * the same, without a folder  the flags give both, if they lead to the file's cluster id
+ * restored as a member        the directory has both
+ * the same, without a directory  the flags give both, if they lead to the file's cluster id
  * a single server's store     it becomes a cluster of one, and keeps its cluster id
  * </pre>
  *
- * <p>One write of the folder's file makes a single server a member. After a crash, the next start
+ * <p>One write of the directory's file makes a single server a member. After a crash, the next start
  * finds either a single server's store or a member. Used by one thread.
  */
 final class FirstStart {

@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's identity as stored in its log folder. It overrides the flags.
+ * The member's identity as stored in its log directory. It overrides the flags.
  *
- * @param identity null if the folder has no member yet
+ * @param identity null if the directory has no member yet
  * @param begun whether the member has begun a log. False for a restored member until it starts
  * @param first the members with which the cluster begins; they count until the log has members.
- *     Empty if this member joined later, or if an earlier version of Rowan wrote the folder
+ *     Empty if this member joined later, or if an earlier version of Rowan wrote the directory
  */
 public record MemberFolder(
     Path path, @Nullable MemberIdentity identity, boolean begun, List<Member> first) {
@@ -29,13 +29,13 @@ public record MemberFolder(
     first = List.copyOf(first);
   }
 
-  /** Whether a folder belongs to a member. It need not exist. */
+  /** Whether a directory belongs to a member. It need not exist. */
   public static boolean hasMember(Path path) {
     return RaftMembers.hasMember(path);
   }
 
   /**
-   * Reads a folder, which need not exist.
+   * Reads a directory, which need not exist.
    *
    * @throws StartException if it is unreadable, or another program's
    */
@@ -54,7 +54,7 @@ public record MemberFolder(
     }
   }
 
-  /** Stores an identity and the first members, durably. Returns the updated folder. */
+  /** Stores an identity and the first members, durably. Returns the updated directory. */
   MemberFolder give(MemberIdentity to, List<Member> members) throws IOException {
     RaftMembers.give(path, to, new Beginning(begun, text(members)));
     return new MemberFolder(path, to, begun, members);

@@ -114,7 +114,7 @@ public final class Quorum {
     } catch (LogException.Conflict e) {
       throw new StartException(
           e.getMessage()
-              + ". The file and the folder "
+              + ". The file and the directory "
               + config.folder()
               + " must be of the same member. To begin without their data, name another data"
               + " directory",
@@ -143,7 +143,7 @@ public final class Quorum {
 
   /** Reports that a member's data is damaged. */
   public static StartException damaged(QuorumConfig config, Exception cause) {
-    // Without a member's folder, the file may be another program's, and so may the directory.
+    // Without a member's directory, the file may be another program's, and so may the directory.
     String advice = Files.exists(config.folder()) ? replacement(config) : "";
     return new StartException(cause.getMessage() + advice, cause);
   }
@@ -157,7 +157,7 @@ public final class Quorum {
 
   /**
    * The initial members, for a cluster that has none yet. With --force-new-cluster, that is this
-   * member alone. Otherwise they come from the folder, or from --initial-cluster if that flag
+   * member alone. Otherwise they come from the directory, or from --initial-cluster if that flag
    * includes this member.
    */
   private static List<Member> first(QuorumConfig config, RaftConfig raft, MemberFolder folder) {

@@ -44,7 +44,7 @@ public record QuorumConfig(
     @Nullable PeerTlsConfig tls) {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumConfig.class);
 
-  /** Name of the log's folder in the data directory. */
+  /** Name of the log's directory in the data directory. */
   public static final String FOLDER = "raft";
 
   /** How the member joins its quorum, if it has no data yet. */

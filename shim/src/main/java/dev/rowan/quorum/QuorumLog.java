@@ -85,7 +85,7 @@ public final class QuorumLog implements SharedLog {
   /**
    * Opens this member's file and joins the quorum. Returns before a leader is known.
    *
-   * @param path of the file, which is created with its folder if it is missing
+   * @param path of the file, which is created with its directory if it is missing
    * @param membership stored with the log
    */
   public static QuorumLog open(

@@ -45,7 +45,7 @@ public final class StoppedStore implements AutoCloseable {
   /**
    * Opens a store with everything that its directory has.
    *
-   * @param spool folder for the copy
+   * @param spool directory for the copy
    */
   public static StoppedStore open(Endpoint endpoint, Path spool) throws LogException {
     if (!(endpoint instanceof Endpoint.Sqlite(Path file)) || !isMember(endpoint)) {
@@ -64,7 +64,7 @@ public final class StoppedStore implements AutoCloseable {
       throw new LogException.Unavailable(
           "applying the member's log to a copy of %s: %s".formatted(file, e.getMessage()), e);
     }
-    // The folder belongs to another file in the same directory.
+    // The directory belongs to another file in the same directory.
     store.close();
     return new StoppedStore(endpoint.openExisting());
   }

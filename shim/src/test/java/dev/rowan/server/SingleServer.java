@@ -9,7 +9,7 @@ import java.util.List;
 final class SingleServer {
   private SingleServer() {}
 
-  /** Starts one on a free port, with its data in the folder. */
+  /** Starts one on a free port, with its data in the directory. */
   static EmbeddedRowan start(Path folder, String... flags) {
     List<String> all =
         new ArrayList<>(

@@ -32,7 +32,7 @@ public sealed interface Endpoint {
   /** A scheme that messages may contain. Other text before a colon may be part of a password. */
   Pattern SCHEME = Pattern.compile("(jdbc:)?[a-z][a-z0-9+.-]*");
 
-  /** Folder for temporary files if the store isn't a file. */
+  /** Directory for temporary files if the store isn't a file. */
   Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
 
   /**
@@ -136,7 +136,7 @@ public sealed interface Endpoint {
   /** Counts the live keys of a store that {@link #findStore} found. Reads the whole log. */
   long countKeys() throws LogException;
 
-  /** The folder for temporary files as large as the store: next to it if it is a file. */
+  /** The directory for temporary files as large as the store: next to it if it is a file. */
   Path spoolFolder();
 
   record Sqlite(Path file) implements Endpoint {

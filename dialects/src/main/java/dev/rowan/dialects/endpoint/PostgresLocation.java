@@ -76,7 +76,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
   /** libpq and kine use the unix socket where earlier releases used localhost, so both count. */
   private static PostgresLocation local(String port, boolean socket) {
     List<PostgresHost> hosts = new ArrayList<>(List.of(new PostgresHost("localhost", port)));
-    // Any user may put a socket into /tmp. As in kine, it counts only without the first folder.
+    // Any user may put a socket into /tmp. As in kine, it counts only without the first directory.
     SOCKET_FOLDERS.stream()
         .filter(folder -> Files.exists(Path.of(folder)))
         .limit(1)
@@ -90,7 +90,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     PostgresHost host = PostgresHost.parse(IPV6.matcher(text).matches() ? "[" + text + "]" : text);
     if (host.name().startsWith("@")) {
       throw new IllegalArgumentException(
-          "the host is an abstract unix socket, which Java cannot use; name a socket's folder");
+          "the host is an abstract unix socket, which Java cannot use; name a socket's directory");
     }
     check(host);
     return new PostgresHost(

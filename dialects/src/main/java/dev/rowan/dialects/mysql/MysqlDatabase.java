@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class MysqlDatabase extends ServerDatabase {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlDatabase.class);
 
-  /** The folder of the migrations. */
+  /** The directory of the migrations. */
   private static final String FOLDER = "mysql";
 
   /** Silence after which the server ends a session and releases its locks. */

@@ -6,13 +6,13 @@ import java.util.regex.Pattern;
 /**
  * One host of an endpoint.
  *
- * @param name a name, an address (IPv6 in brackets), or the folder of a unix socket
+ * @param name a name, an address (IPv6 in brackets), or the directory of a unix socket
  * @param port in digits; empty for the default
  */
 public record PostgresHost(String name, String port) {
   private static final String DEFAULT_PORT = "5432";
 
-  /** A folder may contain colons, as those of Cloud SQL do. */
+  /** A directory may contain colons, as those of Cloud SQL do. */
   private static final Pattern WITH_PORT = Pattern.compile("(/.*|\\[.*]|[^:]*):([0-9]{1,5})");
 
   /** Parses a host as in {@code h}, {@code [::1]:5433} or {@code /run/postgresql:5433}. */
@@ -27,7 +27,7 @@ public record PostgresHost(String name, String port) {
     return name.startsWith("/");
   }
 
-  /** The path of the unix socket in this folder. */
+  /** The path of the unix socket in this directory. */
   public String socket() {
     return name + "/.s.PGSQL." + portOrDefault();
   }

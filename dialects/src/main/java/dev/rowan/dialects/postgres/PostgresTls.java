@@ -44,7 +44,7 @@ public final class PostgresTls extends WrappedFactory {
   /** The option for a file of revocation lists. */
   public static final String CRL = "sslcrl";
 
-  /** The option for a folder of revocation lists, as {@code openssl rehash} names them. */
+  /** The option for a directory of revocation lists, as {@code openssl rehash} names them. */
   public static final String CRL_FOLDER = "sslcrldir";
 
   /** The option that is 0 if the handshake must not contain the server's name. */

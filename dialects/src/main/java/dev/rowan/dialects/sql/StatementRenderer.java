@@ -58,7 +58,7 @@ public final class StatementRenderer {
     queries = new Queries(dialect, dialect == Sql.Dialect.POSTGRES ? Sql.ANY_SCHEMA : null);
   }
 
-  /** Writes a file for each dialect. Takes the folder of the compiled classes. */
+  /** Writes a file for each dialect. Takes the directory of the compiled classes. */
   public static void main(String[] args) throws IOException {
     Path folder = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
     for (Sql.Dialect dialect : Sql.Dialect.values()) {

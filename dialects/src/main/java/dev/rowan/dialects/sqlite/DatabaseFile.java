@@ -97,7 +97,7 @@ final class DatabaseFile implements AutoCloseable {
     this.sync = sync;
   }
 
-  /** Locks the file if it is Rowan's. Creates it and its folder if they are missing. */
+  /** Locks the file if it is Rowan's. Creates it and its directory if they are missing. */
   static DatabaseFile claim(Path name, Sync sync) throws LogException {
     try {
       Path path = realPath(name);

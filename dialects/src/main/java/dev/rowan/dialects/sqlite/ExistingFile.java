@@ -28,7 +28,7 @@ public final class ExistingFile {
       throw new LogException.Unavailable(
           file
               + " is of a quorum's member, and may lack what the member's log has. Put the"
-              + " member's folder raft next to it, or name an earlier moment with --at",
+              + " member's directory raft next to it, or name an earlier moment with --at",
           new IllegalStateException("a member's note"));
     }
     return log;

@@ -62,7 +62,7 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Opens the file. Creates it and its folder if they are missing.
+   * Opens the file. Creates it and its directory if they are missing.
    *
    * @param clusterId the cluster id of all members; not 0
    * @throws LogException.Corrupt if the file is damaged

@@ -64,7 +64,7 @@ final class NetworkFileSystem {
   /**
    * Logs a warning if a file is on a network file system.
    *
-   * @param file may be missing, but its folder must exist
+   * @param file may be missing, but its directory must exist
    */
   static void warnOf(Path file) {
     String type;

@@ -154,7 +154,7 @@ public final class ReadOnlyFile {
   private static SQLiteDataSource source(Path file) {
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
-    // There may be no temporary folder. The queries sort only keys.
+    // There may be no temporary directory. The queries sort only keys.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     SQLiteDataSource source = new SQLiteDataSource(config);
@@ -170,7 +170,7 @@ public final class ReadOnlyFile {
             + ": "
             + e.getMessage()
             + (notOpened
-                ? ". It has to be there, and its folder to be one that this user may write to: SQLite"
+                ? ". It has to be there, and its directory to be one that this user may write to: SQLite"
                     + " keeps a file beside it. Copy it there, with its -wal"
                 : ""),
         e);

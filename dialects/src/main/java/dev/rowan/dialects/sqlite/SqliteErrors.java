@@ -75,7 +75,7 @@ final class SqliteErrors {
 
   /**
    * Whether a quota made a statement fail. SQLite reports that (EDQUOT) like any other disk error.
-   * Writes a test file in the same folder to find out. A write fails before the end of its commit,
+   * Writes a test file in the same directory to find out. A write fails before the end of its commit,
    * so nothing was committed.
    */
   private static boolean rejectedByQuota(SQLException e, Path database) {

@@ -56,7 +56,7 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Opens the log, and creates the file and its folder if they are missing.
+   * Opens the log, and creates the file and its directory if they are missing.
    *
    * @param fsync whether commits wait for the disk. Without that, a power cut may lose acknowledged
    *     writes and damage the file

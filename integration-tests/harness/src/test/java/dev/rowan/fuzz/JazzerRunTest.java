@@ -72,7 +72,7 @@ class JazzerRunTest {
     }
   }
 
-  /** Exceeds the memory limit for the file in the resource folder {@code GreedyInputs}. */
+  /** Exceeds the memory limit for the file in the resource directory {@code GreedyInputs}. */
   private static final class Greedy extends FuzzContract {
     @Override
     protected void read(byte[] input) {

@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs cleanup steps in reverse order when the JVM exits, so that a server stops before its folder
+ * Runs cleanup steps in reverse order when the JVM exits, so that a server stops before its directory
  * is deleted. The JVM's own shutdown hooks have no order. Thread-safe.
  */
 final class AtExit {
@@ -26,7 +26,7 @@ final class AtExit {
       try {
         step.run();
       } catch (RuntimeException e) {
-        LoggerFactory.getLogger(AtExit.class).warn("a test's server or folder remains", e);
+        LoggerFactory.getLogger(AtExit.class).warn("a test's server or directory remains", e);
       }
     }
   }

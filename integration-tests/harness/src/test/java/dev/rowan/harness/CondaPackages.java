@@ -9,9 +9,9 @@ public final class CondaPackages {
   private CondaPackages() {}
 
   /**
-   * Returns the folder of the programs. Ends the calling test if micromamba doesn't install them.
+   * Returns the directory of the programs. Ends the calling test if micromamba doesn't install them.
    *
-   * @param name of the cached folder
+   * @param name of the cached directory
    * @param arguments packages with their versions, and options of micromamba
    */
   public static Path bin(String name, String... arguments) {

@@ -17,10 +17,10 @@ public interface DatabaseServer extends AutoCloseable {
   /** Accepts connections again. */
   void acceptConnections();
 
-  /** Backs up the data folder. The server must not be running. */
+  /** Backs up the data directory. The server must not be running. */
   void backUp();
 
-  /** Restores the data folder from the last {@link #backUp}. The server must not be running. */
+  /** Restores the data directory from the last {@link #backUp}. The server must not be running. */
   void putBack();
 
   /** Kills all of the server's processes at once, as a power cut would. */

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * Runs programs from the distribution's packages without installing them. The packages are
  * downloaded once and unpacked into the user's cache.
  *
- * @param root the folder that holds the packages' files, laid out like {@code /}
+ * @param root the directory that holds the packages' files, laid out like {@code /}
  */
 public record DebianPackages(Path root) {
   /** Matches a package that apt would install. */
@@ -50,7 +50,7 @@ public record DebianPackages(Path root) {
   /**
    * Unpacks packages, if the cache doesn't have them yet.
    *
-   * @param name the folder's name in the cache
+   * @param name the directory's name in the cache
    * @param whole packages to unpack together with their missing dependencies
    * @param alone packages to unpack without dependencies
    * @throws IOException if the download fails; the message gives the reason
@@ -64,7 +64,7 @@ public record DebianPackages(Path root) {
     return new DebianPackages(root);
   }
 
-  /** Unpacks into a temporary folder, then renames that folder. */
+  /** Unpacks into a temporary directory, then renames that directory. */
   private static void fetch(Path to, List<String> whole, String... alone) throws IOException {
     Path cache = Objects.requireNonNull(to.getParent());
     Files.createDirectories(cache);

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** The folders of the tests' servers and programs. Thread-safe. */
+/** The directories of the tests' servers and programs. Thread-safe. */
 public final class Folders {
   /** Keeps programs from one build to the next. */
   static final Path CACHE =
@@ -25,12 +25,12 @@ public final class Folders {
 
   private Folders() {}
 
-  /** Fills an empty folder. */
+  /** Fills an empty directory. */
   interface Filler {
     void fill(Path folder) throws IOException;
   }
 
-  /** Creates a folder below {@code target}, which remains after the tests. */
+  /** Creates a directory below {@code target}, which remains after the tests. */
   public static Path kept(String name) {
     try {
       return Files.createTempDirectory(Files.createDirectories(SERVERS), name + "-");
@@ -40,7 +40,7 @@ public final class Folders {
   }
 
   /**
-   * Creates a folder that is deleted when the JVM exits. Its path is short enough for a Unix
+   * Creates a directory that is deleted when the JVM exits. Its path is short enough for a Unix
    * socket, whose path is limited to 104 bytes on macOS.
    */
   static Path temporary() {
@@ -53,7 +53,7 @@ public final class Folders {
     }
   }
 
-  /** Returns a folder of a cache. The first caller on this machine fills it, and others wait. */
+  /** Returns a directory of a cache. The first caller on this machine fills it, and others wait. */
   static synchronized Path cached(Path cache, String name, Filler filler) {
     Path folder = cache.resolve(name);
     Path complete = cache.resolve(name + ".complete");
@@ -84,7 +84,7 @@ public final class Folders {
     }
   }
 
-  /** Copies a folder with the owners and permissions of its files. */
+  /** Copies a directory with the owners and permissions of its files. */
   public static void copy(Path from, Path to) {
     Exec.output("cp", "-RPp", from.toString(), to.toString());
   }

@@ -41,7 +41,7 @@ public final class MariaDbServer implements DatabaseServer {
    * Returns when the server accepts connections.
    *
    * @param folder holds the socket and the redo log
-   * @param disk the parent of its data folder
+   * @param disk the parent of its data directory
    */
   private MariaDbServer(Path folder, Path disk, String... flags) {
     this.folder = folder;
@@ -80,7 +80,7 @@ public final class MariaDbServer implements DatabaseServer {
     return new MariaDbServer(folder, folder, flags);
   }
 
-  /** Starts an empty server with its tables in this folder and its redo log outside. */
+  /** Starts an empty server with its tables in this directory and its redo log outside. */
   public static MariaDbServer startWithTablesIn(Path disk) {
     return new MariaDbServer(Folders.temporary(), disk);
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import org.tukaani.xz.XZInputStream;
 
 /**
- * PostgreSQL's programs for this platform, and an empty data folder. Both are made once on each
+ * PostgreSQL's programs for this platform, and an empty data directory. Both are made once on each
  * machine. Thread-safe.
  *
  * <p>PostgreSQL does not run as root. If the tests run as root, it runs as {@code nobody}.
@@ -63,12 +63,12 @@ final class PostgresPrograms {
     Exec.output(new ProcessBuilder(initdb).directory(folder.toFile()));
   }
 
-  /** Creates the data folder of an empty server. */
+  /** Creates the data directory of an empty server. */
   static void createData(Path data) {
     Folders.copy(FOLDER.resolve("template"), data);
   }
 
-  /** Makes {@link #USER} the owner of a file or of a folder with its contents. */
+  /** Makes {@link #USER} the owner of a file or of a directory with its contents. */
   static void handOver(Path file) {
     if (ROOT) {
       Exec.output("chown", "-R", USER, file.toString());

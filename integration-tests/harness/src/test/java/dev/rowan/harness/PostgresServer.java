@@ -75,12 +75,12 @@ public final class PostgresServer implements DatabaseServer {
     return new PostgresServer(folder, newData(folder), settings);
   }
 
-  /** Starts an empty, durable server with its tables and its WAL in this folder. */
+  /** Starts an empty, durable server with its tables and its WAL in this directory. */
   public static PostgresServer startIn(Path disk) {
     return new PostgresServer(Folders.temporary(), newData(disk));
   }
 
-  /** Starts an empty, durable server with its tables in this folder and its WAL outside. */
+  /** Starts an empty, durable server with its tables in this directory and its WAL outside. */
   public static PostgresServer startWithTablesIn(Path disk) {
     Path folder = Folders.temporary();
     Path data = newData(disk);

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** What Kubernetes makes of a workload's container: its variables, and folders for its volumes. */
+/** What Kubernetes makes of a workload's container: its variables, and directories for its volumes. */
 record Container(Rendered workload) {
   private static final Object[] POD = {"spec", "template", "spec"};
 
@@ -65,7 +65,7 @@ record Container(Rendered workload) {
   }
 
   /**
-   * Makes a folder for each of its volumes, with the files of those that are Secrets, and says
+   * Makes a directory for each of its volumes, with the files of those that are Secrets, and says
    * where it is mounted.
    *
    * @param secret the files of every Secret

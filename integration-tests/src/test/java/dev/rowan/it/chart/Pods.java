@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /**
  * The pods of a Deployment or StatefulSet as processes of this machine: the packaged server with
- * the flags, variables and volumes that were rendered; addresses and folders alone are this
+ * the flags, variables and volumes that were rendered; addresses and directories alone are this
  * machine's. Of a Deployment's pods the first, over a SQLite file.
  */
 final class Pods implements AutoCloseable {
@@ -118,7 +118,7 @@ final class Pods implements AutoCloseable {
     return servers;
   }
 
-  /** The folder of a StatefulSet's volume. */
+  /** The directory of a StatefulSet's volume. */
   Path volume(int ordinal) {
     return pods.get(ordinal).folder().resolve("data");
   }

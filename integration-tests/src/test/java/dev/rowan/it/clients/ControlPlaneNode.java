@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A control-plane node of kubeadm's in a folder, with a loopback address of its own. It runs the
+ * A control-plane node of kubeadm's in a directory, with a loopback address of its own. It runs the
  * commands of a runbook, and then does what kubelet and systemd would do. Not thread-safe.
  */
 final class ControlPlaneNode implements AutoCloseable {
@@ -42,7 +42,7 @@ final class ControlPlaneNode implements AutoCloseable {
   private @Nullable ServerProcess rowan;
 
   /**
-   * Makes the node's folders and certificates.
+   * Makes the node's directories and certificates.
    *
    * @param network stands for {@code 10.0.0.} of the runbook
    */

@@ -37,7 +37,7 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
     return new KubeApiserver(process, folder, port);
   }
 
-  /** Makes the folder of one, within another folder. */
+  /** Makes the directory of one, within another directory. */
   static Path prepare(Path parent) throws IOException {
     Path folder = Files.createDirectory(parent.resolve("kubernetes"));
     Program prepared = kubecheck(folder, "prepare");
@@ -69,7 +69,7 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
         "--delete-collection-workers=8");
   }
 
-  /** Where it is reached, with the certificate {@code apiserver.crt} of its folder. */
+  /** Where it is reached, with the certificate {@code apiserver.crt} of its directory. */
   public String url() {
     return "https://127.0.0.1:" + port;
   }

@@ -20,7 +20,7 @@ abstract class FullDatabaseContract {
   /** Room for some writes. */
   static final long LEFT_BYTES = 64 << 10;
 
-  /** Starts a durable database server with its tables in this folder. */
+  /** Starts a durable database server with its tables in this directory. */
   abstract DatabaseServer startWithTablesIn(Path folder);
 
   @Test

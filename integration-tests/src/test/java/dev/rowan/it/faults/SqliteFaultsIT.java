@@ -150,7 +150,7 @@ final class SqliteFaultsIT {
     }
   }
 
-  /** The folder of a server that was stopped after some writes. */
+  /** The directory of a server that was stopped after some writes. */
   private static Path writtenFolder() {
     Server server = Rowan.overSqlite();
     try (Client client = server.client()) {

@@ -15,7 +15,7 @@ record Slot(int number, int port, int listen, String peerUrl) {
   @FunctionalInterface
   interface Start {
     /**
-     * Starts a member with an empty folder. Returns at once.
+     * Starts a member with an empty directory. Returns at once.
      *
      * @param cluster all members, as in --initial-cluster
      * @param state new or existing, as in --initial-cluster-state

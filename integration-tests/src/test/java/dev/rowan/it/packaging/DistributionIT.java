@@ -29,7 +29,7 @@ final class DistributionIT {
   /** The JVM ends if it can't use the cache. */
   private static final String CACHE_OR_END = "ROWAN_JAVA_OPTS=-XX:AOTMode=on";
 
-  /** An abstract name: a path in the folder may be too long for a socket. */
+  /** An abstract name: a path in the directory may be too long for a socket. */
   private static final String NOTIFY_SOCKET =
       "@rowan-distribution-" + ProcessHandle.current().pid();
 

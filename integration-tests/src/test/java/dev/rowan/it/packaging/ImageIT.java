@@ -81,7 +81,7 @@ final class ImageIT {
   /**
    * The same with a volume.
    *
-   * @param volume the folder at which it is mounted; empty for none
+   * @param volume the directory at which it is mounted; empty for none
    * @param variables as in front of a shell's command
    */
   private static List<String> containedWith(String volume, String variables, String... command)
@@ -107,7 +107,7 @@ final class ImageIT {
     return all;
   }
 
-  /** A folder that the image's user may write to, as a volume is. */
+  /** A directory that the image's user may write to, as a volume is. */
   private static Path volume(String name) throws IOException {
     Path volume = Files.createDirectories(root.resolve(name));
     Files.setPosixFilePermissions(volume, PosixFilePermissions.fromString("rwxrwxrwx"));

@@ -54,7 +54,7 @@ final class Packages {
     run(List.of("tar", "-xpf", tar.toString(), "-C", folder.toString()));
   }
 
-  /** Deletes a folder, unless it is the one where this runs: that of no package. */
+  /** Deletes a directory, unless it is the one where this runs: that of no package. */
   static void delete(Path folder) throws IOException {
     if (!folder.isAbsolute() || !Files.exists(folder)) {
       return;

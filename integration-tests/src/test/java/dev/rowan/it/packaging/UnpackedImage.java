@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * @param config the configuration that its manifest names
  */
 record UnpackedImage(Path root, JsonObject config) {
-  /** Unpacks an image below a folder. */
+  /** Unpacks an image below a directory. */
   static UnpackedImage of(Path tar, Path folder) throws IOException {
     Path layout = Files.createDirectory(folder.resolve("layout"));
     Packages.unpack(tar, layout);

@@ -49,11 +49,11 @@ final class EmbeddingPageIT {
       }
 
       @org.junit.jupiter.api.Test
-      void aQuorumWithTlsAndAHistoryChangesNothing(@org.junit.jupiter.api.io.TempDir java.nio.file.Path folder) {
+      void aQuorumWithTlsAndAHistoryChangesNothing(@org.junit.jupiter.api.io.TempDir java.nio.file.Path directory) {
         TimeZone.getDefault(); // sets a property
         List<Object> before = host();
         String peer = "https://127.0.0.1:%d";
-        try (var _ = dev.rowan.embed.EmbeddedRowan.start("--data-dir=" + folder, "--history-retention=1h",
+        try (var _ = dev.rowan.embed.EmbeddedRowan.start("--data-dir=" + directory, "--history-retention=1h",
             "--listen-client-urls=https://127.0.0.1:0", "--auto-tls", "--peer-auto-tls", "--listen-peer-urls=" + peer,
             "--initial-cluster=default=" + peer, "--initial-advertise-peer-urls=" + peer)) {
           assertEquals(before, host());

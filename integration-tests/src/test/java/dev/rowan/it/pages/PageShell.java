@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shell in a new folder that has {@code ./rowan}, with etcd's tools on its path. Each port of the
+ * A shell in a new directory that has {@code ./rowan}, with etcd's tools on its path. Each port of the
  * commands is another one here, which is free, or the server's that the page takes for granted. Not
  * thread-safe.
  */

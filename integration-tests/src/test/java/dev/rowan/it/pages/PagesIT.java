@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The blocks marked {@code sh} of README and the documents: one after the other in one shell, in a
- * new folder, on ports that are free here. Blocks marked {@code shell} need root, a service or
+ * new directory, on ports that are free here. Blocks marked {@code shell} need root, a service or
  * another machine, and are not run.
  */
 @Suite.Clients

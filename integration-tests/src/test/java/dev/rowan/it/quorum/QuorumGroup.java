@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 
 /**
  * The processes of one quorum, with the actions of an operator. A member keeps its number, name,
- * ports and folder across restarts. Not thread-safe.
+ * ports and directory across restarts. Not thread-safe.
  */
 public final class QuorumGroup implements AutoCloseable {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
@@ -53,7 +53,7 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Allocates ports and folders for the members, and starts none of them. */
+  /** Allocates ports and directories for the members, and starts none of them. */
   public static QuorumGroup of(int members) {
     return new QuorumGroup(members);
   }
@@ -85,12 +85,12 @@ public final class QuorumGroup implements AutoCloseable {
     return place;
   }
 
-  /** The folder that holds a member's log and its data folder, {@code data}. */
+  /** The directory that holds a member's log and its data directory, {@code data}. */
   public Path folder(int i) {
     return folders.get(i);
   }
 
-  /** Deletes a folder of a stopped member, as an operator does. */
+  /** Deletes a directory of a stopped member, as an operator does. */
   public static void delete(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> found = Files.walk(folder)) {

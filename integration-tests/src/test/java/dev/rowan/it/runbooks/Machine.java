@@ -54,7 +54,7 @@ final class Machine implements AutoCloseable {
     return Path.of(here("DATA"));
   }
 
-  /** Fills in the page's placeholders, and replaces its addresses and folders with this host's. */
+  /** Fills in the page's placeholders, and replaces its addresses and directories with this host's. */
   String here(String text) {
     String filled =
         text.replaceAll("\\bNAME\\b", name)

@@ -124,7 +124,7 @@ final class EtcdRestoreIT {
     }
   }
 
-  /** Installers restore elsewhere, and move the folder member into the data directory. */
+  /** Installers restore elsewhere, and move the directory member into the data directory. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void restoreIntoAServedDirectoryIsNotIgnored(boolean again) throws IOException {

@@ -437,7 +437,7 @@ final class PredecessorIT {
     }
   }
 
-  /** Without arguments, the data is in the working folder. */
+  /** Without arguments, the data is in the working directory. */
   @Test
   void noEmptyStoreBeginsNextToKinesDefaultFile() throws Exception {
     Path folder = Server.newFolder("kine");

@@ -12,7 +12,7 @@ enum Version {
   RELEASED,
   TODAY;
 
-  /** Returns the command that starts a server, which may put temporary files in the folder. */
+  /** Returns the command that starts a server, which may put temporary files in the directory. */
   List<String> command(Path folder, List<String> flags) {
     return switch (this) {
       case RELEASED -> released(folder, flags);

@@ -19,7 +19,7 @@ final class DurableFiles {
     syncFolder(file.toAbsolutePath().resolveSibling("."));
   }
 
-  /** The same without syncing the folder, so a power failure may bring the old file back. */
+  /** The same without syncing the directory, so a power failure may bring the old file back. */
   static void replace(Path file, ByteBuffer content) throws IOException {
     Path made = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel channel =
@@ -37,7 +37,7 @@ final class DurableFiles {
     Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** Makes the names in a folder durable. */
+  /** Makes the names in a directory durable. */
   static void syncFolder(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder.normalize(), StandardOpenOption.READ)) {
       channel.force(true);

@@ -5,7 +5,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a member's folder at startup.
+ * The state of a member's directory at startup.
  *
  * @param applied the state machine's position
  * @param members the entry with the members at that position; null if the log never had one there

@@ -19,7 +19,7 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The file that records the cluster and the member that own a folder. */
+/** The file that records the cluster and the member that own a directory. */
 public final class IdentityFile {
   private static final String NAME = "member";
   private static final String CLUSTER = "cluster";
@@ -40,7 +40,7 @@ public final class IdentityFile {
     file = config.folder().resolve(NAME);
   }
 
-  /** Returns null if the folder has no member yet. */
+  /** Returns null if the directory has no member yet. */
   static @Nullable MemberIdentity read(Path folder) throws RaftException {
     Path file = folder.resolve(NAME);
     if (!Files.exists(file)) {
@@ -54,11 +54,11 @@ public final class IdentityFile {
           file
               + ": unreadable ids of the cluster and the member: "
               + e
-              + ". If the folder is another program's, name another data directory");
+              + ". If the directory is another program's, name another data directory");
     }
   }
 
-  /** Reads how a folder's member began. The folder need not exist. */
+  /** Reads how a directory's member began. The directory need not exist. */
   public static Beginning beginning(Path folder) throws IOException {
     Path file = folder.resolve(NAME);
     Properties known = Files.exists(file) ? properties(file) : new Properties();
@@ -66,7 +66,7 @@ public final class IdentityFile {
         Boolean.parseBoolean(known.getProperty(BEGUN)), known.getProperty(FIRST, ""));
   }
 
-  /** Assigns a folder to a member, durably. Creates the folder if it is missing. */
+  /** Assigns a directory to a member, durably. Creates the directory if it is missing. */
   public static void write(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     Path file = folder.resolve(NAME);
@@ -90,7 +90,7 @@ public final class IdentityFile {
     DurableFiles.syncFolder(folder.toAbsolutePath().resolveSibling("."));
   }
 
-  /** Deletes a folder that has nothing but this file. Leaves any other folder as it is. */
+  /** Deletes a directory that has nothing but this file. Leaves any other directory as it is. */
   public static void release(Path folder) throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       if (files.count() != 1) {
@@ -101,7 +101,7 @@ public final class IdentityFile {
     Files.delete(folder);
   }
 
-  /** Whether a folder has a member. */
+  /** Whether a directory has a member. */
   public static boolean isIn(Path folder) {
     return Files.exists(folder.resolve(NAME));
   }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * The files of Ratis' log. Ratis reads and writes them while it runs. This class checks and repairs
  * them first, because Ratis would hang, fail without naming a file, or drop entries silently.
  *
- * @param folder Ratis' folder {@code current}
+ * @param folder Ratis' directory {@code current}
  */
 public record LogFiles(Path folder) {
   /** Most entries that share an fsync, and that a power failure can therefore tear. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * itself, so Ratis would start: with former members, a second vote, or without entries that it has
  * acknowledged.
  *
- * @param folder Ratis' folder {@code current}
+ * @param folder Ratis' directory {@code current}
  * @param configured the last entry with members that the state has applied; -1 if that isn't known,
  *     as in a state of an older version
  */
@@ -21,7 +21,7 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
   /**
    * @param term from the file with the vote
    * @param last the log's last entry
-   * @param members the newest that the folder has for the state
+   * @param members the newest that the directory has for the state
    */
   void check(long term, LogPosition last, @Nullable LogEntryProto members)
       throws RaftException.DamagedLog {

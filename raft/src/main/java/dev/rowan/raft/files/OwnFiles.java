@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Distinguishes a member's files from those of other programs. Consul and Vault, for example, also
- * keep a folder {@code raft/snapshots}.
+ * keep a directory {@code raft/snapshots}.
  */
 public final class OwnFiles {
   /** Snapshots, and the files that the state machine keeps next to an open snapshot. */
@@ -22,7 +22,7 @@ public final class OwnFiles {
   private OwnFiles() {}
 
   /**
-   * Rejects a folder that names no member yet and holds data. Changes nothing.
+   * Rejects a directory that names no member yet and holds data. Changes nothing.
    *
    * @param folder need not exist
    */
@@ -32,14 +32,14 @@ public final class OwnFiles {
     }
     if (!Files.isDirectory(folder)) {
       throw new RaftException.WrongFolder(
-          folder + " is not a folder; it was left as it is. Name another data directory");
+          folder + " is not a directory; it was left as it is. Name another data directory");
     }
     for (Path file : list(folder)) {
       boolean harmless =
           switch (String.valueOf(file.getFileName())) {
-            // The folder is the root of a volume.
+            // The directory is the root of a volume.
             case "lost+found" -> true;
-            // A first start was interrupted, or an operator has prepared the folders.
+            // A first start was interrupted, or an operator has prepared the directories.
             case "log", "snapshots" -> Files.isDirectory(file) && list(file).isEmpty();
             case "member.new" -> IdentityFile.isUnfinished(file);
             default -> false;
@@ -53,9 +53,9 @@ public final class OwnFiles {
     }
   }
 
-  /** Deletes a member's snapshots, and nothing else. Creates the folder if it is missing. */
+  /** Deletes a member's snapshots, and nothing else. Creates the directory if it is missing. */
   static void deleteSnapshots(Path folder) throws IOException {
-    // A link leads out of the member's folder, where a name proves nothing.
+    // A link leads out of the member's directory, where a name proves nothing.
     if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
       for (Path file : list(folder)) {
         if (SNAPSHOT.matcher(String.valueOf(file.getFileName())).matches()

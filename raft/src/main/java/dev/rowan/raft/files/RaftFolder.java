@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's folder. Before Ratis starts, checks that the folder belongs to the member, and aligns
+ * A member's directory. Before Ratis starts, checks that the directory belongs to the member, and aligns
  * the log with the state machine.
  *
  * <pre>
@@ -53,15 +53,15 @@ public final class RaftFolder {
   }
 
   /**
-   * Reads the cluster and the member that a folder belongs to.
+   * Reads the cluster and the member that a directory belongs to.
    *
-   * @return null if the folder has no member yet
+   * @return null if the directory has no member yet
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return IdentityFile.read(folder);
   }
 
-  /** The folder that Ratis gets. */
+  /** The directory that Ratis gets. */
   public Path log() {
     return log;
   }

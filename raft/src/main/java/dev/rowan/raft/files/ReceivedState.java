@@ -79,7 +79,7 @@ public record ReceivedState(Path file, LogPosition position) {
     }
   }
 
-  /** The latest snapshot in a folder, which may be missing. */
+  /** The latest snapshot in a directory, which may be missing. */
   public static Optional<ReceivedState> latest(Path folder) throws IOException {
     if (!Files.isDirectory(folder)) {
       return Optional.empty();

@@ -291,7 +291,7 @@ record SegmentFile(Path path, long first, long last) {
     return true;
   }
 
-  /** Creates this file and syncs it. The caller syncs the folder. */
+  /** Creates this file and syncs it. The caller syncs the directory. */
   void write(List<LogEntryProto> entries) throws IOException {
     int bytes = entries.stream().mapToInt(LogEntryProto::getSerializedSize).sum() + SECTOR_BYTES;
     ByteBuffer buffer = ByteBuffer.allocateDirect(bytes);
@@ -308,7 +308,7 @@ record SegmentFile(Path path, long first, long last) {
     return new SegmentFile(folder.resolve(name), first, -1);
   }
 
-  /** Gives the newest file the name of a finished one. The caller syncs the folder. */
+  /** Gives the newest file the name of a finished one. The caller syncs the directory. */
   SegmentFile renamed(long newLast) throws IOException {
     Path renamed = path.resolveSibling(String.format(Locale.ROOT, "log_%d-%d", first, newLast));
     Files.move(path, renamed);

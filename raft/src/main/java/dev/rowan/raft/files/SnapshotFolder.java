@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The folder for snapshots in transit between members. It is on the same disk as the log, and a
+ * The directory for snapshots in transit between members. It is on the same disk as the log, and a
  * member that can't write its log ends.
  *
  * @param memberId names this member in errors, which another member may log

@@ -50,7 +50,7 @@ record VoteFile(long term, long votedFor) {
     DurableFiles.syncFolder(folder);
   }
 
-  /** Replaces the file. The change is durable once the folder is synced. */
+  /** Replaces the file. The change is durable once the directory is synced. */
   void replace(Path folder) throws IOException {
     Properties properties = new Properties();
     properties.setProperty(TERM, Long.toString(term));

@@ -1,4 +1,4 @@
-/** A member's folder: the log's files and their repair, snapshots, and durable writes. */
+/** A member's directory: the log's files and their repair, snapshots, and durable writes. */
 @NullMarked
 package dev.rowan.raft.files;
 

@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Opens members, and reads the folders of members that aren't open. */
+/** Opens members, and reads the directories of members that aren't open. */
 public final class RaftMembers {
   private RaftMembers() {}
 
@@ -39,7 +39,7 @@ public final class RaftMembers {
   }
 
   /**
-   * Opens the folder and the port, and joins the cluster. Returns before a leader is known.
+   * Opens the directory and the port, and joins the cluster. Returns before a leader is known.
    *
    * @param calls answers {@link RaftMember#call} and {@link #discover} of others
    */
@@ -86,10 +86,10 @@ public final class RaftMembers {
   }
 
   /**
-   * Reads the cluster and the member that a folder belongs to.
+   * Reads the cluster and the member that a directory belongs to.
    *
    * @param folder as in {@link RaftConfig}; need not exist
-   * @return null if the folder has no member yet
+   * @return null if the directory has no member yet
    * @throws RaftException.WrongFolder if the file is unreadable
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
@@ -120,32 +120,32 @@ public final class RaftMembers {
         });
   }
 
-  /** Whether a folder has a member, without reading its file. The folder need not exist. */
+  /** Whether a directory has a member, without reading its file. The directory need not exist. */
   public static boolean hasMember(Path folder) {
     return IdentityFile.isIn(folder);
   }
 
   /**
-   * Reads whether a folder's member has begun a log, and the first members. The folder need not
+   * Reads whether a directory's member has begun a log, and the first members. The directory need not
    * exist.
    */
   public static Beginning beginning(Path folder) throws IOException {
     return IdentityFile.beginning(folder);
   }
 
-  /** Assigns a folder to a member, durably. Creates the folder if it is missing. */
+  /** Assigns a directory to a member, durably. Creates the directory if it is missing. */
   public static void give(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     IdentityFile.write(folder, identity, beginning);
   }
 
-  /** Deletes a folder if it contains only the file that {@link #give} wrote. */
+  /** Deletes a directory if it contains only the file that {@link #give} wrote. */
   public static void release(Path folder) throws IOException {
     IdentityFile.release(folder);
   }
 
   /**
-   * Checks that a new member may take a folder. Changes nothing.
+   * Checks that a new member may take a directory. Changes nothing.
    *
    * @param folder has no {@linkplain #identity member}; need not exist
    * @throws RaftException.WrongFolder if it holds data

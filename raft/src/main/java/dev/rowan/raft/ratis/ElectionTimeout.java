@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * timeout changes, and only until there is a leader. Any thread.
  */
 final class ElectionTimeout {
-  /** The candidate syncs its folder, and the voter both its vote and its folder. */
+  /** The candidate syncs its directory, and the voter both its vote and its directory. */
   static final int FSYNCS_PER_VOTE = 3;
 
   /** How many election timeouts a candidate waits at most. */

@@ -353,7 +353,7 @@ public final class Ratis implements AutoCloseable {
     applier.close();
     try {
       if (!beginClosing().join(CLOSE_MAX)) {
-        LOG.warn("Raft's log doesn't close; its folder stays locked until the process ends");
+        LOG.warn("Raft's log doesn't close; its directory stays locked until the process ends");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

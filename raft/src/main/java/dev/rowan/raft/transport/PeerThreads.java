@@ -87,7 +87,7 @@ public record PeerThreads(
         .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     try {
-      // Its last call may still write to the member's folder.
+      // Its last call may still write to the member's directory.
       var _ = ratis.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -36,7 +36,7 @@ class ReplacedLogTest {
     Ledger.seed(cluster.folder(1).resolve("ledger"), "another's", received);
 
     try (cluster) {
-      // It knows the members only from its folder.
+      // It knows the members only from its directory.
       cluster.open(1, RaftConfig.Start.JOIN);
       cluster.write("after");
       assertThat(cluster.ledger(1).texts()).containsExactly("another's", "after");

@@ -27,7 +27,7 @@ import java.util.zip.GZIPOutputStream;
 public final class Console {
   static final String PATH = "/console";
 
-  /** The files in this package's folder of resources. The first one is the page. */
+  /** The files in this package's directory of resources. The first one is the page. */
   static final List<String> FILES =
       List.of(
           "index.html",

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Named objects below one prefix. Slashes in names separate folders. Any thread; all methods block.
+ * Named objects below one prefix. Slashes in names separate directories. Any thread; all methods block.
  */
 public interface Bucket extends AutoCloseable {
   /** Creates the place for the objects if that is Rowan's job. */
@@ -41,16 +41,16 @@ public interface Bucket extends AutoCloseable {
   @Nullable InputStream get(String name, long from) throws BucketException;
 
   /**
-   * Lists the objects and folders directly in a folder, in any order.
+   * Lists the objects and directories directly in a directory, in any order.
    *
    * @param folder empty for the top, otherwise with a slash at its end
    */
   List<Entry> list(String folder) throws BucketException;
 
   /**
-   * An object or a folder.
+   * An object or a directory.
    *
-   * @param name without its folder. A folder's name ends with a slash
+   * @param name without its directory. A directory's name ends with a slash
    */
   record Entry(String name, long bytes) {}
 
@@ -68,7 +68,7 @@ public interface Bucket extends AutoCloseable {
     }
   }
 
-  /** Frees the space of uploads into a folder that a crash interrupted. */
+  /** Frees the space of uploads into a directory that a crash interrupted. */
   void abortUploads(String folder) throws BucketException;
 
   @Override

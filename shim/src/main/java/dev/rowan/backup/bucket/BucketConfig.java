@@ -9,7 +9,7 @@ public sealed interface BucketConfig {
   /** Opens the bucket without contacting it. */
   Bucket open();
 
-  /** A folder on a mounted file system. */
+  /** A directory on a mounted file system. */
   record Folder(Path path) implements BucketConfig {
     @Override
     public Bucket open() {

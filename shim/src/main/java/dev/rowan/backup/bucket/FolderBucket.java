@@ -25,7 +25,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket in a folder. Only the owner can read its files. If the folder is missing, every call
+ * A bucket in a directory. Only the owner can read its files. If the directory is missing, every call
  * fails: its disk may not be mounted, and must not pass for an empty archive.
  */
 final class FolderBucket implements Bucket {
@@ -52,7 +52,7 @@ final class FolderBucket implements Bucket {
         Files.createDirectories(root, PRIVATE);
       }
     } catch (IOException e) {
-      throw new BucketException("cannot create the folder " + root + ": " + reason(e), e);
+      throw new BucketException("cannot create the directory " + root + ": " + reason(e), e);
     }
   }
 
@@ -234,7 +234,7 @@ final class FolderBucket implements Bucket {
       return new BucketException(
           "there is no folder "
               + root
-              + ": check its name, and that its disk is mounted. A new archive needs an empty folder",
+              + ": check its name, and that its disk is mounted. A new archive needs an empty directory",
           e);
     }
     return new BucketException("cannot " + action + " " + root.resolve(name) + ": " + reason(e), e);

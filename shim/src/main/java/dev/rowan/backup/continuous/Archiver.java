@@ -480,7 +480,7 @@ final class Archiver {
               // If the bucket failed, the audit has no result.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
               // After a deletion, the checks run once more on what is left. MinIO keeps listing a
-              // deleted folder of a versioned bucket, so every pass may delete something.
+              // deleted directory of a versioned bucket, so every pass may delete something.
               rechecking = !rechecking && expiry.kept().size() < before;
               retention.after(rechecking ? Duration.ZERO : pause);
             });

@@ -55,7 +55,7 @@ final class Checks {
     return !permitted && permissions.isDue();
   }
 
-  /** Creates a new archive's folder, and tries each kind of call. */
+  /** Creates a new archive's directory, and tries each kind of call. */
   void permissions() throws IOException, LogException {
     permissions.after(pause);
     pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
@@ -67,7 +67,7 @@ final class Checks {
     permitted = true;
   }
 
-  /** The folder of any other archive is missing because its disk isn't mounted. */
+  /** The directory of any other archive is missing because its disk isn't mounted. */
   private boolean isNewArchive() throws LogException {
     Store store = shared.store();
     ArchiveNote note = ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();

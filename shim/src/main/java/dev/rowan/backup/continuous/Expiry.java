@@ -130,7 +130,7 @@ final class Expiry {
     });
   }
 
-  /** S3 lists no folder for a snapshot whose upload was interrupted. */
+  /** S3 lists no directory for a snapshot whose upload was interrupted. */
   private void deleteClaim(long number) throws BucketException {
     Claim claim = archive.claimIfReadable(number);
     if (claim != null) {

@@ -129,7 +129,7 @@ final class Fence {
         && !note.getMountPoint().equals(archive.bucket().mountPoint())
         && archive.bucket().list("").stream().noneMatch(entry -> entry.name().equals("claims/"))) {
       throw new ArchiveException(
-          "%s is empty, and its disk at %s is missing: mount it. To begin a new archive, create the folder claims in it"
+          "%s is empty, and its disk at %s is missing: mount it. To begin a new archive, create the directory claims in it"
               .formatted(archive, note.getMountPoint()));
     }
   }

@@ -43,7 +43,7 @@ public final class EtcdFolder {
   /**
    * The file with the whole store.
    *
-   * @param walDir the log; null if it is in the folder
+   * @param walDir the log; null if it is in the directory
    * @throws CommandException if etcd uses it, or if it lacks changes
    */
   static Path store(Path folder, @Nullable Path walDir) throws IOException, CommandException {

@@ -44,7 +44,7 @@ final class EtcdLog {
 
   private EtcdLog() {}
 
-  /** Whether a folder has files of a log. */
+  /** Whether a directory has files of a log. */
   static boolean isAt(Path folder) throws IOException {
     if (Files.notExists(folder)) {
       return false;

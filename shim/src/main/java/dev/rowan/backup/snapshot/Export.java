@@ -84,7 +84,7 @@ public final class Export {
    */
   public record Content(long clusterId, long bytes, @Nullable StoreView view, Scan scan) {}
 
-  /** Returns the folder of a file, which must not exist yet. */
+  /** Returns the directory of a file, which must not exist yet. */
   public static Path folderOfNew(Path file) throws CommandException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder == null || Files.exists(file)) {
@@ -123,7 +123,7 @@ public final class Export {
     return new CommandException(file + " is there already: name a new file", why);
   }
 
-  /** Copies the temporary file to the folder, checks the copy, and then gives it its name. */
+  /** Copies the temporary file to the directory, checks the copy, and then gives it its name. */
   private static long copyTo(FileChannel spooled, Path folder, Path file)
       throws IOException, CommandException {
     Path part = Files.createTempFile(folder, "rowan-export-", ".part");

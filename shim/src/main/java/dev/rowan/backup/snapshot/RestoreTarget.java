@@ -75,7 +75,7 @@ public final class RestoreTarget implements AutoCloseable {
       throw new CommandException(
           member.folder()
               + " is of a member that has run or was restored: delete its data directory, or name"
-              + " another. If the folder is another program's, name another data directory");
+              + " another. If the directory is another program's, name another data directory");
     }
   }
 

@@ -99,7 +99,7 @@ public final class TempFile implements AutoCloseable {
     return file;
   }
 
-  /** Rejects a folder whose disk has no space for this many bytes. */
+  /** Rejects a directory whose disk has no space for this many bytes. */
   public static void checkSpace(Path folder, long bytes) throws IOException {
     check(Files.getFileStore(folder), folder, bytes);
   }

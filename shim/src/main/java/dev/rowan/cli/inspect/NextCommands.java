@@ -41,7 +41,7 @@ final class NextCommands {
    */
   void print(@Nullable DeletedNamespace deleted, Consumer<String> notes) {
     List<String> commands = new ArrayList<>(patches);
-    // Only a namespace's deletion proves that all keys of a folder are meant.
+    // Only a namespace's deletion proves that all keys of a directory are meant.
     boolean whole = deleted != null && asked.names().text().isEmpty();
     unreadable.stream()
         .map(key -> whole && isInNamespace(key) ? key.substring(0, key.lastIndexOf('/') + 1) : key)

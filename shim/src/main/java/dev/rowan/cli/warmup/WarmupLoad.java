@@ -65,7 +65,7 @@ public final class WarmupLoad {
   }
 
   /**
-   * Takes the number of clients, the number of objects for each client, the folder of the
+   * Takes the number of clients, the number of objects for each client, the directory of the
    * certificates, and for each server an address without TLS and one with TLS. Throws if a response
    * is unexpected.
    */

@@ -59,7 +59,7 @@ public final class SelfSignedCertificate {
   /**
    * Creates the files unless both exist.
    *
-   * @throws StartException naming the folder and the cause
+   * @throws StartException naming the directory and the cause
    */
   public static void make(TlsConfig.SelfSigned asked, KeyType type, Path certFile, Path keyFile)
       throws StartException {
@@ -70,7 +70,7 @@ public final class SelfSignedCertificate {
     Path store = certFile.resolveSibling("new-" + password + ".p12");
     try {
       checkReplaceable(certFile, keyFile);
-      // The folder may be the first one in the data directory, which only its owner may read.
+      // The directory may be the first one in the data directory, which only its owner may read.
       Files.createDirectories(
           certFile.toAbsolutePath().getParent(), PosixFilePermissions.asFileAttribute(FOLDER_MODE));
       List<String> command = new ArrayList<>(command(asked, store));

@@ -90,7 +90,7 @@ public final class BackupOptions {
     if (lower.startsWith(FILE + "/")) {
       for (Flag flag : OF_S3) {
         if (!flags.changesNothing(flag)) {
-          throw flags.get(flag).error(" is for s3:// URLs, and " + url.label() + " is a folder");
+          throw flags.get(flag).error(" is for s3:// URLs, and " + url.label() + " is a directory");
         }
       }
       return new BucketConfig.Folder(
@@ -105,7 +105,7 @@ public final class BackupOptions {
     Matcher parts = S3.matcher(lower.startsWith("s3://") ? text.substring("s3://".length()) : "");
     if (!parts.matches()) {
       throw url.error(
-          " must be s3://bucket/prefix, or file:///folder with an absolute path. Name an S3 server in"
+          " must be s3://bucket/prefix, or file:///directory with an absolute path. Name an S3 server in"
               + " --backup-s3-endpoint");
     }
     String path = Objects.requireNonNullElse(parts.group(2), "");

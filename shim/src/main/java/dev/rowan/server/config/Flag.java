@@ -250,7 +250,7 @@ public enum Flag {
       BACKUP,
       ARCHIVE,
       "",
-      "Archive every change to s3://bucket/prefix or file:///folder; off ends a backup."),
+      "Archive every change to s3://bucket/prefix or file:///directory; off ends a backup."),
   BACKUP_INTERVAL(
       BACKUP,
       DURATION,

@@ -23,7 +23,7 @@ public enum FlagType {
   HOSTS("host,...", "* or a list of host names, separated by commas"),
   DURATION("duration", "a duration like 100ms, 5s or 1h30m"),
   DAYS("duration", "a duration like 12h or 7d"),
-  ARCHIVE("URL", "s3://bucket/prefix or file:///folder"),
+  ARCHIVE("URL", "s3://bucket/prefix or file:///directory"),
   S3_URL("URL", "a URL like https://s3.example.com:9000"),
   MILLIS("ms", "a number of milliseconds above 0", 1, Integer.MAX_VALUE),
   COUNT("number", "a number above 0", 1, Integer.MAX_VALUE),

@@ -27,7 +27,7 @@ final class FaultyBucket implements Bucket {
   /** Whether putIfAbsent replaces objects, as on some servers. */
   volatile boolean unconditional;
 
-  /** Deleted folders that the root's listing still has, as in a versioned bucket of MinIO. */
+  /** Deleted directories that the root's listing still has, as in a versioned bucket of MinIO. */
   volatile List<Entry> deletedFolders = List.of();
 
   FaultyBucket(Bucket bucket) {

@@ -22,7 +22,7 @@ final class SimulatedBucket implements Bucket {
   /** The objects on the archive's own disk. */
   final ConcurrentSkipListMap<String, byte[]> objects;
 
-  /** The objects below the mount point while the disk is missing; null without a folder there. */
+  /** The objects below the mount point while the disk is missing; null without a directory there. */
   private volatile @Nullable ConcurrentSkipListMap<String, byte[]> local;
 
   final Set<String> unreadable;

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** S3's API on loopback, over a real folder, with the errors that a test injects. */
+/** S3's API on loopback, over a real directory, with the errors that a test injects. */
 final class SimulatedS3 implements AutoCloseable {
   /** A call, and whether its object exists. A listing has the method LIST. */
   record Call(String method, String name, boolean exists) {}

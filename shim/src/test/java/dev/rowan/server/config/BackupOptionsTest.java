@@ -45,8 +45,8 @@ final class BackupOptionsTest {
       delimiter = '|',
       value = {
         "--restore-if-empty | needs --backup-url",
-        "--backup-url=/var/backups | file:///folder with an absolute path",
-        "--backup-url=file://backups | file:///folder with an absolute path",
+        "--backup-url=/var/backups | file:///directory with an absolute path",
+        "--backup-url=file://backups | file:///directory with an absolute path",
         "--backup-url=https://s3.example.com/bucket | --backup-s3-endpoint",
         "--backup-url=s3://id:hunter2@bucket | takes no credentials",
         "--backup-url=s3://b --backup-s3-endpoint=https://id:hunter2@s3 | takes no credentials",
