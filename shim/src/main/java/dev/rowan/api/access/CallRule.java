@@ -5,19 +5,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who may call a method, as far as that doesn't depend on keys (A-14). Methods that are missing
- * from this table are for root only.
+ * The authorization that a gRPC method requires, apart from permissions on keys (A-14). Methods
+ * that are missing from this table require the root role.
  */
 enum CallRule {
-  /** Everybody, or the service decides by the request. */
+  /** Open to all callers, unless the service restricts access based on the request. */
   CHECKED_LATER,
-  /** Any user. */
+  /** Requires an authenticated user. */
   USER,
-  /** Users with the role root. The service checks it again, or does nothing. */
+  /** Requires the root role. The service either repeats the check or performs no action. */
   ROOT,
-  /** Users with the role root. Nothing checks it again. Served also without a majority. */
+  /**
+   * Requires the root role, and no later step repeats the check. The method is served even if the
+   * quorum has lost its majority.
+   */
   ROOT_CHECKED_ONCE,
-  /** Any user may list alarms. Changing them takes the role root. */
+  /** Any user may list alarms, but changing them requires the root role. */
   ALARM;
 
   private static final Map<String, CallRule> BY_METHOD = new HashMap<>();
@@ -80,20 +83,23 @@ enum CallRule {
   }
 
   /**
-   * The rule of a method.
+   * Returns the rule for a method.
    *
-   * @param method full name, such as {@code etcdserverpb.KV/Range}
+   * @param method the full method name, such as {@code etcdserverpb.KV/Range}
    */
   static CallRule of(String method) {
     return BY_METHOD.getOrDefault(method, ROOT);
   }
 
-  /** Whether nothing checks the caller again, so that the first check needs the newest state. */
+  /**
+   * Returns whether the caller is checked only once, in which case the check must use the latest
+   * auth state.
+   */
   boolean checkedOnce() {
     return this == ROOT_CHECKED_ONCE || this == ALARM;
   }
 
-  /** All methods of the table. */
+  /** Returns the names of all methods in the table. */
   static Iterable<String> methods() {
     return BY_METHOD.keySet();
   }

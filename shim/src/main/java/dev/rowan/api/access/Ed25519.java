@@ -14,7 +14,10 @@ import java.security.Signature;
 import java.security.SignatureException;
 import java.util.Set;
 
-/** EdDSA with the JDK's Ed25519. The JWT library's own implementation needs another library. */
+/**
+ * Implements EdDSA with the JDK's Ed25519, because the JWT library's implementation requires an
+ * additional dependency.
+ */
 final class Ed25519 {
   private static final String NAME = "Ed25519";
   private static final Set<JWSAlgorithm> ALGORITHMS = Set.of(JWSAlgorithm.EdDSA);
@@ -58,7 +61,7 @@ final class Ed25519 {
         signature.update(input);
         return signature.verify(signed.decode());
       } catch (SignatureException e) {
-        return false; // not even a signature
+        return false; // The signature is malformed.
       } catch (GeneralSecurityException e) {
         throw new JOSEException(e.getMessage(), e);
       }

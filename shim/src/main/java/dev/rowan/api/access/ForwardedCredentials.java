@@ -11,16 +11,19 @@ import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 
 /**
- * Forwards the credentials of the current call with the calls that it makes within the process.
+ * Attaches the credentials of the current call to the in-process calls that it makes.
  *
- * <p>The header holds the object itself. A header from the network can't hold one, so no client can
- * claim another's certificate with it.
+ * <p>The header carries the Java object itself. A header received from the network can't carry an
+ * object, so a client can't use this header to claim another client's certificate.
  */
 public final class ForwardedCredentials implements ClientInterceptor {
   private static final Metadata.Key<Credentials> HEADER =
       Metadata.Key.of("rowan-credentials-bin", new InProcess());
 
-  /** The credentials that a call within the process forwards, or none. */
+  /**
+   * Returns the credentials forwarded by an in-process call, or empty credentials if there are
+   * none.
+   */
   static Credentials in(Metadata headers) {
     Credentials forwarded = headers.get(HEADER);
     return forwarded == null ? Credentials.NONE : forwarded;
@@ -41,7 +44,7 @@ public final class ForwardedCredentials implements ClientInterceptor {
     };
   }
 
-  /** An empty stream that holds the object. */
+  /** An empty stream that carries the credentials object. */
   private static final class Held extends InputStream {
     private final Credentials credentials;
 

@@ -20,11 +20,11 @@ import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies JSON web tokens (A-10). They hold the user's name and the auth revision, and
- * need no state. Safe for any thread.
+ * Signs and verifies JSON web tokens (A-10). A token contains the user name and the auth revision,
+ * so it needs no server-side state. Thread-safe.
  */
 public final class JwtKey implements StoreConfig.SignedTokens {
-  /** Number of verified tokens to remember. Verifying one takes up to 100 µs. */
+  /** The maximum number of verified tokens to cache. Verifying a token takes up to 100 µs. */
   private static final int VERIFIED_MAX = 10_000;
 
   private final JWSAlgorithm algorithm;
@@ -74,12 +74,12 @@ public final class JwtKey implements StoreConfig.SignedTokens {
     try {
       token.sign(signer);
     } catch (JOSEException e) {
-      throw new IllegalStateException("the key was tried at the start, and cannot sign", e);
+      throw new IllegalStateException("cannot sign with the key, although it was tested at startup", e);
     }
     return token.serialize();
   }
 
-  /** Returns the user of a valid token, else null. */
+  /** Returns the user that a token identifies, or null if the token is invalid. */
   @Override
   public Caller.@Nullable Named holder(String token) {
     Verified known = verified.getIfPresent(token);
@@ -93,7 +93,7 @@ public final class JwtKey implements StoreConfig.SignedTokens {
     return known.valid() ? known.holder : null;
   }
 
-  /** Whether the public key matches the one that signed a token. */
+  /** Returns whether a token's signature can be verified with this key. */
   boolean verifies(String token) {
     return verify(token) != null;
   }

@@ -30,17 +30,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of {@code --auth-token jwt,…} (A-10). Wrong options lead to an {@link
- * IllegalArgumentException}, whose message says what is expected.
+ * The options of {@code --auth-token jwt,…} (A-10). Invalid options cause an {@link
+ * IllegalArgumentException} whose message describes what is expected.
  *
- * @param options by name: sign-method, pub-key, priv-key
+ * @param options the option values by name: sign-method, pub-key, priv-key
  * @param ttl how long tokens are valid
  */
 public record JwtOptions(Map<String, String> options, Duration ttl) {
-  /** The default ttl. etcd's. */
+  /** The default TTL, which is the same as in etcd. */
   public static final Duration TTL = Duration.ofMinutes(5);
 
-  /** The options other than the ttl. */
+  /** The names of all options except ttl. */
   public static final List<String> NAMES = List.of("sign-method", "pub-key", "priv-key");
 
   private static final Map<String, JWSAlgorithm> METHODS =
@@ -63,7 +63,7 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
     options = Map.copyOf(options);
   }
 
-  /** Reads the keys, and checks that they work together. */
+  /** Reads the key files and checks that the keys match each other and the signing method. */
   public JwtKey key() {
     String method = options.getOrDefault("sign-method", "");
     JWSAlgorithm algorithm = METHODS.get(method);
@@ -80,7 +80,7 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
           : pair(algorithm, keyAlgorithm(method), secret, shown);
     } catch (JOSEException e) {
       throw new IllegalArgumentException(
-          method + " does not go with the key: " + e.getMessage(), e);
+          method + " is not compatible with the key: " + e.getMessage(), e);
     }
   }
 
@@ -178,19 +178,19 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
   private static <P extends JWSProvider> P requireSupport(JWSAlgorithm algorithm, P provider)
       throws JOSEException {
     if (!provider.supportedJWSAlgorithms().contains(algorithm)) {
-      throw new JOSEException("it is of another algorithm or curve");
+      throw new JOSEException("the key uses a different algorithm or curve");
     }
     return provider;
   }
 
-  /** Creates a key and tries it: the public key must verify what the private key signs. */
+  /** Creates a key and tests it: the public key must verify a token signed with the private key. */
   private JwtKey triedOut(JWSAlgorithm algorithm, JWSSigner signer, JWSVerifier verifier)
       throws JOSEException {
     JwtKey key =
         new JwtKey(
             algorithm, requireSupport(algorithm, signer), requireSupport(algorithm, verifier), ttl);
     if (!key.verifies(key.sign("", 1))) {
-      throw new IllegalArgumentException("pub-key and priv-key do not belong together");
+      throw new IllegalArgumentException("pub-key and priv-key do not match");
     }
     return key;
   }

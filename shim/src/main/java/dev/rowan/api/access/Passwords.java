@@ -11,14 +11,17 @@ import java.util.Arrays;
 
 /**
  * Hashes and checks passwords with bcrypt, as etcd does (A-3). Each call takes about 70 ms at the
- * default cost, and twice as long with each step more. So event loops and the sequencer must not
- * call it. Otherwise safe for any thread.
+ * default cost, and the time doubles with each increment of the cost, so event loops and the
+ * sequencer must not call this class. It is thread-safe.
  */
 public final class Passwords {
-  /** bcrypt ignores the bytes after these. */
+  /** The maximum password length in bytes. bcrypt ignores any further bytes. */
   private static final int BYTES_MAX = 72;
 
-  /** Version 2a, but with passwords of 72 bytes: Go accepts them, the library's 2a doesn't. */
+  /**
+   * bcrypt version 2a, modified to allow 72-byte passwords, which Go accepts but the library's
+   * version 2a doesn't.
+   */
   private static final Version GO =
       new Version(
           Version.VERSION_2A.versionIdentifier,
@@ -33,7 +36,10 @@ public final class Passwords {
   private static final BCrypt.Verifyer VERIFYER =
       BCrypt.verifyer(GO, LongPasswordStrategies.strict(GO));
 
-  /** Enough rounds for the JVM to compile bcrypt, in a fraction of a login's time. */
+  /**
+   * The cost used for warm-up. It gives the JVM enough rounds to compile bcrypt, but takes only a
+   * fraction of the time of a login.
+   */
   private static final int PREPARING_COST = 8;
 
   private final int cost;
@@ -47,7 +53,7 @@ public final class Passwords {
     this.cost = cost;
   }
 
-  /** Hashes and checks once, so that the JVM compiles bcrypt before the first login. */
+  /** Hashes and checks one password, so that the JVM compiles bcrypt before the first login. */
   public void warmUp() {
     byte[] none = {};
     boolean _ = matches("", ByteString.copyFrom(HASHER.hash(Math.min(cost, PREPARING_COST), none)));
@@ -66,7 +72,10 @@ public final class Passwords {
     return ByteString.copyFrom(HASHER.hash(cost, bytes));
   }
 
-  /** Whether a password has this hash. Only its first 72 bytes count. */
+  /**
+   * Returns whether a password matches a hash. Only the first 72 bytes of the password are
+   * significant.
+   */
   public static boolean matches(String password, ByteString hash) {
     return !hash.isEmpty() && VERIFYER.verify(truncated(password), hash.toByteArray()).verified;
   }

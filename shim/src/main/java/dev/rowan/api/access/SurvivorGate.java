@@ -14,14 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gate for calls that concern a member's own copy of the store, such as Snapshot. A call waits
- * like a linearizable read, so with a majority it sees every acknowledged write. If the member has
- * had no leader for longer than an election takes, the call runs on the copy as it is. Any thread.
+ * The gate for calls that operate on a member's local copy of the store, such as Snapshot. A call
+ * waits like a linearizable read, so it sees every acknowledged write as long as there is a
+ * majority. If the member has been without a leader for longer than an election takes, the call
+ * runs on the local copy, even if that is stale. Thread-safe.
  *
- * @param leaderless for how long this member has had no leader; zero while it has one
+ * @param leaderless how long this member has been without a leader; zero while it has one
  * @param election the election timeout
- * @param timer a thread that never waits
- * @param home the executor on which a call of the current thread runs
+ * @param timer a scheduler whose thread never blocks
+ * @param home supplies the executor on which to run a call made by the current thread
  */
 public record SurvivorGate(
     Consumer<LinearizableRead> gate,
@@ -31,16 +32,20 @@ public record SurvivorGate(
     Supplier<Executor> home) {
   private static final Logger LOG = LoggerFactory.getLogger(SurvivorGate.class);
 
-  /** How often a waiting call looks for the leader. */
+  /** How often a pending call checks whether there is a leader. */
   private static final Duration PERIOD = Duration.ofMillis(100);
 
-  /** Election timeouts that a snapshot waits for a leader: a split vote takes up to two. */
+  /**
+   * The number of election timeouts for which a snapshot waits for a leader. A split vote takes up
+   * to two.
+   */
   static final int SNAPSHOT_ELECTIONS = 3;
 
   /**
-   * Runs a call when this member is current, or has lost its majority.
+   * Runs a call once this member has caught up or has lost its majority.
    *
-   * @param elections election timeouts without a leader, after which the majority counts as lost
+   * @param elections the number of election timeouts without a leader after which the majority is
+   *     considered lost
    */
   void whenCurrentOrAlone(int elections, LinearizableRead read) {
     Waiting waiting = new Waiting(read, election.multipliedBy(elections), home.get());
@@ -70,13 +75,14 @@ public record SurvivorGate(
           var _ = timer.schedule(this::checkLeader, PERIOD.toNanos(), TimeUnit.NANOSECONDS);
         }
       } catch (RejectedExecutionException e) {
-        LOG.debug("the server stops, and ends the call", e);
+        LOG.debug("the server is shutting down and will terminate the call", e);
       }
     }
 
     private void runAlone() {
       if (decided.compareAndSet(false, true)) {
-        LOG.warn("without a leader, a maintenance call uses this member's own copy");
+        LOG.warn("there is no leader, so a maintenance call is using this member's local copy of "
+            + "the store");
         executor.execute(read::run);
       }
     }

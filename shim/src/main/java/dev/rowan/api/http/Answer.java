@@ -6,9 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A complete HTTP answer.
+ * A complete HTTP response.
  *
- * @param headers without the length, the date and those of {@link HttpOrigins}
+ * @param headers the response headers, except for the content length, the date and the headers that
+ *     {@link HttpOrigins} adds
  */
 record Answer(HttpResponseStatus status, List<Header> headers, ByteString body) {
   private static final Header TEXT = new Header("Content-Type", "text/plain; charset=utf-8");
@@ -29,12 +30,15 @@ record Answer(HttpResponseStatus status, List<Header> headers, ByteString body) 
         status, List.of(new Header("Content-Type", type)), ByteString.copyFromUtf8(body));
   }
 
-  /** Plain text that browsers must not interpret as another type. etcd sends the same headers. */
+  /**
+   * Creates a plain-text response that browsers must not interpret as another content type. etcd
+   * sends the same headers.
+   */
   static Answer plain(HttpResponseStatus status, String body) {
     return new Answer(status, List.of(TEXT, NO_SNIFFING), ByteString.copyFromUtf8(body));
   }
 
-  /** The description of an error. */
+  /** Creates a plain-text response that describes an error. */
   static Answer error(HttpResponseStatus status, String text) {
     return plain(status, text + "\n");
   }
@@ -47,7 +51,7 @@ record Answer(HttpResponseStatus status, List<Header> headers, ByteString body) 
     return error(HttpResponseStatus.METHOD_NOT_ALLOWED, "Method Not Allowed").with("Allow", "GET");
   }
 
-  /** Adds a header. */
+  /** Returns a copy of this response with an additional header. */
   Answer with(String name, String value) {
     var more = new ArrayList<>(headers);
     more.add(new Header(name, value));

@@ -4,17 +4,20 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory of all request bodies together, or of all large answers. Bodies arrive before
- * the client is authenticated. Safe for any thread.
+ * Limits the total memory used by request bodies, or by large responses. Request bodies need a
+ * limit because they arrive before the client is authenticated. Thread-safe.
  */
 final class BodyBudget {
-  /** Bodies may take the heap's size divided by this. */
+  /** The heap size is divided by this number to get the budget for request bodies. */
   private static final int HEAP_PART = 8;
 
-  /** Large answers may take the heap's size divided by this. */
+  /** The heap size is divided by this number to get the budget for large responses. */
   private static final int ANSWERS_HEAP_PART = 2;
 
-  /** Large bodies parsed at the same time. Their objects take more memory than their bytes. */
+  /**
+   * The maximum number of large bodies that are parsed concurrently. The parsed objects need more
+   * memory than the raw bytes.
+   */
   private static final int READ_AT_A_TIME = 4;
 
   private final long bytesMax;
@@ -37,7 +40,7 @@ final class BodyBudget {
     return bytesMax;
   }
 
-  /** Takes bytes. Returns false if too few are left. */
+  /** Reserves bytes from the budget. Returns false if not enough are available. */
   boolean take(long bytes) {
     if (held.addAndGet(bytes) <= bytesMax) {
       return true;
@@ -50,7 +53,7 @@ final class BodyBudget {
     held.addAndGet(-bytes);
   }
 
-  /** Parses a large body. Waits while too many others are being parsed. */
+  /** Parses a large body. Blocks while too many other bodies are being parsed. */
   void read(Runnable reading) {
     readers.acquireUninterruptibly();
     try {

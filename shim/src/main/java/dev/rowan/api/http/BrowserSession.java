@@ -14,9 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one browser into a site on loopback, which every user of the machine can reach. The browser
- * trades a token for a cookie, once. Browsers send a host's cookies to all of its ports. So the
- * site and its cookie also have a random path, which other local servers don't know. Any thread.
+ * Restricts a loopback site, which every user of the host can reach, to a single browser. The
+ * browser exchanges a one-time token for a cookie. Because browsers send a host's cookies to all of
+ * its ports, the site and its cookie are also scoped to a random path that other local servers
+ * don't know. Thread-safe.
  */
 final class BrowserSession {
   private static final String COOKIE = "rowan-console";
@@ -34,12 +35,12 @@ final class BrowserSession {
     return HexFormat.of().formatHex(bytes);
   }
 
-  /** The path and query that open the site. */
+  /** Returns the path and query string that a browser must open to gain access to the site. */
   String entrance() {
     return "/?" + TOKEN + "=" + token;
   }
 
-  /** The path within the site; null if the request may not enter. */
+  /** Returns the request's path relative to the site, or null if the request is not authorized. */
   @Nullable String admit(String path, HttpHeaders headers) {
     boolean known =
         headers.getAll(HttpHeaderNames.COOKIE).stream()
@@ -48,7 +49,9 @@ final class BrowserSession {
     return known && path.startsWith(root + "/") ? path.substring(root.length()) : null;
   }
 
-  /** Answers a request that wasn't admitted. */
+  /**
+   * Responds to a request that {@link #admit} rejected, exchanging a valid token for the cookie.
+   */
   Answer answer(Map<String, List<String>> query) {
     boolean invited =
         query.getOrDefault(TOKEN, List.of()).stream().anyMatch(each -> isSame(token, each));
@@ -56,9 +59,9 @@ final class BrowserSession {
       return Answer.error(
           HttpResponseStatus.FORBIDDEN,
           (invited
-                  ? "This address was used already."
-                  : "This console needs the address that rowan console has printed.")
-              + " Start rowan console again for a new one.");
+                  ? "This address has already been used."
+                  : "Open this console with the address that rowan console printed.")
+              + " Run rowan console again to get a new address.");
     }
     return Answer.empty(HttpResponseStatus.SEE_OTHER)
         .with("Location", root + Console.PATH + "/")
@@ -67,7 +70,7 @@ final class BrowserSession {
             "Set-Cookie", COOKIE + "=" + session + "; Path=" + root + "/; HttpOnly; SameSite=Lax");
   }
 
-  /** Compares in constant time. */
+  /** Compares two strings in constant time. */
   private static boolean isSame(String secret, String given) {
     return MessageDigest.isEqual(
         secret.getBytes(StandardCharsets.UTF_8), given.getBytes(StandardCharsets.UTF_8));

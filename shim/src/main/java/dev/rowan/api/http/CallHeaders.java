@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP headers that matter to a call.
+ * The HTTP headers that are relevant to a gRPC call.
  *
- * @param metadata the token, and the headers that begin with Grpc-Metadata-
- * @param timeout maximum time of the call, or null
+ * @param metadata the token, and the headers whose names start with Grpc-Metadata-
+ * @param timeout the maximum duration of the call, or null if there is no limit
  */
 record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
   private static final String TIMEOUT = "grpc-timeout";
@@ -27,7 +27,10 @@ record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
   private static final String BEARER = "Bearer ";
   private static final String BINARY = Metadata.BINARY_HEADER_SUFFIX;
 
-  /** Maximum timeout. Longer than any call, and short enough to count in nanoseconds. */
+  /**
+   * The maximum timeout. It is longer than any call, but short enough to be represented in
+   * nanoseconds.
+   */
   private static final Duration TIMEOUT_MAX = Duration.ofDays(365);
 
   private static final Pattern TIME = Pattern.compile("([0-9]{1,8})([HMSmun])");
@@ -35,9 +38,9 @@ record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
   private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
 
   /**
-   * Reads a request's headers.
+   * Parses the headers of a request.
    *
-   * @throws StatusException if one is malformed
+   * @throws StatusException if a header is malformed
    */
   static CallHeaders of(HttpHeaders headers) throws StatusException {
     var metadata = new Metadata();
@@ -62,7 +65,10 @@ record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
     return new CallHeaders(metadata, timeout(headers.get(TIMEOUT)));
   }
 
-  /** Leaves out headers that gRPC does not allow as metadata, as etcd does. */
+  /**
+   * Adds a header to the metadata. Like etcd, this skips headers that gRPC does not allow as
+   * metadata.
+   */
   private static void add(Metadata metadata, String name, String value) throws StatusException {
     if (!KEY.matcher(name).matches()) {
       return;

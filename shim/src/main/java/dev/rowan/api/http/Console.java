@@ -21,13 +21,14 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The console: a page that shows the store in a browser. It has no access of its own. Its scripts
- * call the {@link Gateway} with the user's token. Holds its files in memory. Immutable.
+ * Serves the console, a web page for browsing the store. The console has no privileges of its own,
+ * because its scripts call the {@link Gateway} with the user's token. The files are kept in memory.
+ * Immutable.
  */
 public final class Console {
   static final String PATH = "/console";
 
-  /** The files in this package's directory of resources. The first one is the page. */
+  /** The files in this package's resource directory. The first file is the HTML page. */
   static final List<String> FILES =
       List.of(
           "index.html",
@@ -66,8 +67,9 @@ public final class Console {
           "svg", "image/svg+xml");
 
   /**
-   * Lets the page load its own files and call its own server, and nothing else. Text never becomes
-   * markup: the browser rejects scripts that try (Trusted Types).
+   * The content security policy, which only lets the page load its own files and call its own
+   * server. It also enables Trusted Types, so that the browser stops scripts from inserting text as
+   * markup.
    */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -88,17 +90,17 @@ public final class Console {
 
   private final Map<String, File> files = new HashMap<>();
 
-  /** Reads the files. */
+  /** Loads the console's files into memory. */
   public Console() {
     FILES.forEach(name -> files.put(PATH + "/" + name, File.read(name)));
     files.put(PATH + "/", File.read(FILES.getFirst()));
   }
 
   /**
-   * One encoding of a file.
+   * One content encoding of a file.
    *
-   * @param tag its ETag
-   * @param known the answer to a client that has the file already
+   * @param tag the ETag of this encoding
+   * @param known the response for a client that has already cached the file
    */
   private record Encoded(String tag, Answer whole, Answer known) {
     static Encoded of(String tag, ByteString body, List<Answer.Header> headers) {
@@ -129,7 +131,7 @@ public final class Console {
     private static byte[] content(String name) {
       try (InputStream resource = Console.class.getResourceAsStream("console/" + name)) {
         if (resource == null) {
-          throw new IllegalStateException("this build lacks the console's file " + name);
+          throw new IllegalStateException("this build is missing the console file " + name);
         }
         return resource.readAllBytes();
       } catch (IOException e) {
@@ -142,7 +144,7 @@ public final class Console {
       try (var gzip = new GZIPOutputStream(bytes)) {
         gzip.write(content);
       } catch (IOException e) {
-        throw new UncheckedIOException("memory does not fail to be written", e);
+        throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
       }
       return bytes.toByteString();
     }
@@ -153,18 +155,18 @@ public final class Console {
     }
   }
 
-  /** Whether a path is the console's. */
+  /** Returns whether a path belongs to the console. */
   static boolean serves(String path) {
     return path.equals(PATH) || path.startsWith(PATH + "/");
   }
 
-  /** Answers a request by its head. */
+  /** Returns the response to a request, based on its method, path and headers. */
   Answer answer(HttpMethod method, String path, HttpHeaders headers) {
     if (!method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD)) {
       return Answer.methodNotAllowed();
     }
     if (path.equals(PATH)) {
-      // Relative, because a proxy may serve Rowan below a path of its own.
+      // The redirect is relative because a proxy may serve Rowan under a path prefix.
       return Answer.empty(HttpResponseStatus.MOVED_PERMANENTLY).with("Location", "console/");
     }
     File file = files.get(path);
@@ -175,7 +177,7 @@ public final class Console {
         list(headers, HttpHeaderNames.ACCEPT_ENCODING)
             .anyMatch(coding -> coding.startsWith("gzip") && !NOT_ACCEPTED.matcher(coding).find());
     Encoded encoded = gzip ? file.compressed : file.plain;
-    // Proxies may have marked the tag as weak.
+    // Only the suffix is compared, because a proxy may have marked the ETag as weak.
     boolean known =
         list(headers, HttpHeaderNames.IF_NONE_MATCH).anyMatch(tag -> tag.endsWith(encoded.tag));
     return known ? encoded.known : encoded.whole;

@@ -3,19 +3,19 @@ package dev.rowan.api.http;
 import io.netty.buffer.ByteBuf;
 
 /**
- * One request and its answer. Its connection calls it, on the connection's event loop. When it has
- * room for the next piece of the body, it calls {@link Responder#more}.
+ * One HTTP request and its response. The connection calls these methods on its event loop. The
+ * exchange calls {@link Responder#more} when it is ready for the next chunk of the body.
  */
 interface Exchange {
-  /** Takes the next piece of the request's body. The piece is not valid after the call. */
+  /** Receives the next chunk of the request body. The buffer is only valid during the call. */
   void body(ByteBuf piece);
 
-  /** The request is complete. */
+  /** Called when the whole request has been received. */
   void bodyEnd();
 
-  /** The client reads the answer again, after a pause. */
+  /** Called when the client resumes reading the response after a pause. */
   void writable();
 
-  /** The connection is closed, so no answer is possible. */
+  /** Called when the connection has closed, so that no response can be sent. */
   void gone();
 }

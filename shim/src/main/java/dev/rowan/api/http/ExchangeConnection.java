@@ -10,9 +10,10 @@ import io.netty.util.concurrent.EventExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that carries an {@link Exchange}. It reads one message at a time, and only when
- * there is room for it, so a client that sends faster than its request is served has to wait. The
- * last handler of its pipeline. Runs on the connection's event loop.
+ * A connection that carries an {@link Exchange}. It reads one message at a time, and only when the
+ * exchange is ready for it, which applies backpressure to a client that sends faster than its
+ * request is processed. This is the last handler in the pipeline, and it runs on the connection's
+ * event loop.
  */
 abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implements Responder {
   private @Nullable ChannelHandlerContext context;
@@ -22,7 +23,10 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   /** The request that is being served, or null between requests. */
   @Nullable Exchange exchange;
 
-  /** The next message: NONE is wanted, a read is PLANNED, or a read is PENDING until it arrives. */
+  /**
+   * The state of reading the next message: no read is requested (NONE), a read is scheduled
+   * (PLANNED), or a read has been issued and the message hasn't arrived yet (PENDING).
+   */
   private enum Reading {
     NONE,
     PLANNED,
@@ -32,7 +36,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   /** Prepares the connection for its first message. */
   abstract void open();
 
-  /** Takes a message. It is released after the call. */
+  /** Handles an inbound message. The message is released after this method returns. */
   abstract void received(Object message);
 
   @Override
@@ -51,7 +55,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
     return context().executor();
   }
 
-  /** Sends a part of an answer. */
+  /** Sends part of a response. */
   final ChannelFuture send(Object part) {
     ChannelFuture written = context().writeAndFlush(part);
     lastWrite = written;
@@ -69,8 +73,8 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   }
 
   /**
-   * Plans a read as a task of its own. Thousands of messages may have arrived already, and reading
-   * each within the call that took the one before would overflow the stack.
+   * Schedules the next read as a separate task. Thousands of messages may already be buffered, and
+   * reading each one from within the handler of the previous one would overflow the stack.
    */
   @Override
   public final void more() {
@@ -81,7 +85,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   }
 
   private void read() {
-    // A WebSocket may have taken this handler's place, and reads for itself.
+    // A WebSocket handler may have replaced this handler, in which case it issues its own reads.
     if (!context().isRemoved()) {
       reading = Reading.PENDING;
       context().read();
@@ -98,7 +102,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** Reads again if the bytes that arrived did not complete a message. */
+  /** Issues another read if the bytes received so far did not complete a message. */
   @Override
   public final void channelReadComplete(ChannelHandlerContext ctx) {
     if (reading == Reading.PENDING) {
@@ -118,7 +122,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
     abandon();
   }
 
-  /** Ends the exchange, if there is one, without an answer. */
+  /** Aborts the current exchange, if any, without sending a response. */
   final void abandon() {
     Exchange abandoned = exchange;
     exchange = null;

@@ -15,24 +15,24 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The JSON gateway (H-5, H-6). It turns an HTTP request into a call over a channel, so that the
- * same checks apply as for gRPC. Safe for any thread.
+ * The JSON gateway (H-5, H-6). It translates an HTTP request into a call on a gRPC channel, so that
+ * the same checks apply as for gRPC clients. Thread-safe.
  */
 public final class Gateway {
-  /** Prefix of all paths. */
+  /** The prefix of all gateway paths. */
   static final String PREFIX = "/v3/";
 
   static final ByteString LINE_END = ByteString.copyFromUtf8("\n");
 
-  /** Headers of every successful answer. */
+  /** The headers sent with every successful response. */
   static final List<Answer.Header> HEADERS =
       List.of(
           new Answer.Header("Content-Type", "application/json"),
           new Answer.Header("Grpc-Metadata-Content-Type", "application/grpc"));
 
   /**
-   * A body may have this many times the bytes of a message. Base64 takes a third more than bytes,
-   * and small fields more than that.
+   * The ratio of the maximum body size to the maximum gRPC message size. Base64 adds a third to the
+   * size, and small fields add even more in JSON.
    */
   private static final int JSON_FACTOR = 4;
 
@@ -46,15 +46,15 @@ public final class Gateway {
   /**
    * Creates a gateway to the services of a channel.
    *
-   * @param channel may answer on any thread, even within {@code start}
-   * @param messageBytesMax size of the largest message that gRPC accepts
-   * @param threads parse and print large JSON
+   * @param channel may respond on any thread, even from within {@code start}
+   * @param messageBytesMax the size of the largest message that gRPC accepts
+   * @param threads the executor that parses and prints large JSON messages
    */
   public Gateway(Channel channel, int messageBytesMax, Executor threads) {
     this(channel, messageBytesMax, threads, HttpConnection.BODY_MAX);
   }
 
-  /** Creates a gateway with another time limit for a message of a stream. */
+  /** Creates a gateway with a custom time limit for receiving each message of a stream. */
   Gateway(Channel channel, int messageBytesMax, Executor threads, Duration messageTimeMax) {
     this.channel = channel;
     this.messageBytesMax = messageBytesMax;
@@ -62,7 +62,7 @@ public final class Gateway {
     this.messageTimeMax = messageTimeMax;
   }
 
-  /** Reads the methods of the API, so that the first request doesn't wait for it. */
+  /** Loads the API's method descriptors in advance, so that the first request isn't delayed. */
   public static void prepare() {
     var _ = GatewayMethods.BY_PATH;
   }
@@ -79,18 +79,18 @@ public final class Gateway {
     return GatewayMethods.BY_PATH.containsKey(path);
   }
 
-  /** Whether the method of a path takes a stream of messages. */
+  /** Returns whether the method at a path accepts a stream of request messages. */
   boolean takesStream(String path) {
     MethodDescriptor<Message, Message> method = GatewayMethods.BY_PATH.get(path);
     return method != null && !method.getType().clientSendsOneMessage();
   }
 
-  /** Size of the largest message in JSON. */
+  /** Returns the maximum size of a message in JSON, in bytes. */
   int bodyBytesMax() {
     return (int) Math.min(Integer.MAX_VALUE - 8L, (long) JSON_FACTOR * messageBytesMax);
   }
 
-  /** Begins to serve a request under {@link #PREFIX}. */
+  /** Starts serving a request whose path is under {@link #PREFIX}. */
   Exchange exchange(String httpMethod, String path, HttpHeaders headers, Responder responder) {
     MethodDescriptor<Message, Message> method = GatewayMethods.BY_PATH.get(path);
     if (method == null) {
@@ -115,7 +115,7 @@ public final class Gateway {
     return messageBytesMax;
   }
 
-  /** Time for a message of a stream to arrive completely. */
+  /** Returns the time limit for receiving one complete message of a stream. */
   Duration messageTimeMax() {
     return messageTimeMax;
   }
@@ -124,7 +124,7 @@ public final class Gateway {
     return threads;
   }
 
-  /** The answer to a failed call. */
+  /** Returns the response for a failed call. */
   static Answer error(Status status) {
     Answer answer =
         Answer.of(httpStatus(status.getCode()), "application/json", Json.print(proto(status)));
@@ -133,12 +133,12 @@ public final class Gateway {
         : answer;
   }
 
-  /** The line that ends a streamed answer with an error. */
+  /** Returns the line that terminates a streamed response with an error. */
   static String errorLine(Status status) {
     return "{\"error\":" + Json.print(proto(status)) + "}";
   }
 
-  /** The answer to a stream that failed before its first line. */
+  /** Returns the response for a stream that failed before its first line was sent. */
   static Answer streamError(Status status) {
     return Answer.of(httpStatus(status.getCode()), "application/json", errorLine(status) + "\n");
   }
@@ -168,12 +168,12 @@ public final class Gateway {
     };
   }
 
-  /** The answer to a successful call with one reply. */
+  /** Returns the response for a successful call that has a single reply. */
   static Answer success(ByteString json) {
     return new Answer(HttpResponseStatus.OK, HEADERS, json);
   }
 
-  /** A line of a streamed answer, as it is sent. */
+  /** Encodes one line of a streamed response for sending. */
   static ByteBuf line(ByteString json) {
     return Unpooled.wrappedBuffer(json.concat(LINE_END).asReadOnlyByteBuffer());
   }

@@ -17,14 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A call of the gateway, from its request's side: makes messages of the JSON objects in the body
- * and sends them. {@link GatewayReplies} is the other side. Runs on the connection's event loop,
- * except that another thread parses large objects.
+ * The request side of a gateway call. It converts the JSON objects in the body to messages and
+ * sends them, while {@link GatewayReplies} handles the response side. Runs on the connection's
+ * event loop, except that large objects are parsed on another thread.
  */
 abstract sealed class GatewayExchange implements Exchange permits MessageExchange, StreamExchange {
   private static final Logger log = LoggerFactory.getLogger(GatewayExchange.class);
 
-  /** Bytes of JSON that an event loop parses itself, which takes some hundred microseconds. */
+  /**
+   * The maximum number of JSON bytes that are parsed directly on the event loop. Parsing this much
+   * takes a few hundred microseconds.
+   */
   static final int IN_PLACE_BYTES_MAX = 64 * 1024;
 
   final Gateway gateway;
@@ -51,7 +54,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     replies = new GatewayReplies(call, lines, responder, gateway, this);
   }
 
-  /** Begins to serve a request whose body is still to come. */
+  /** Starts serving a request whose body has not arrived yet. */
   static GatewayExchange start(
       Gateway gateway,
       MethodDescriptor<Message, Message> method,
@@ -74,7 +77,10 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
         .schedule(() -> replies.fail(status), time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Passes an object's message to {@link #send}: at once, or later if the object is large. */
+  /**
+   * Parses a JSON object and passes the message to {@link #send}. A small object is parsed
+   * immediately, and a large one asynchronously.
+   */
   final void parse(ByteString json) throws StatusException {
     if (json.size() <= IN_PLACE_BYTES_MAX) {
       take(Json.parse(json, prototype()));
@@ -95,7 +101,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     } catch (StatusException e) {
       next = () -> replies.fail(e.getStatus());
     } catch (RuntimeException | Error e) {
-      log.atError().setCause(e).log("a body could not be read");
+      log.atError().setCause(e).log("failed to parse a request body");
       next = () -> replies.fail(Status.INTERNAL.withDescription("rowan: internal error"));
     }
     responder.loop().execute(next);
@@ -110,17 +116,17 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     }
   }
 
-  /** The message that a body without an object stands for. */
+  /** Returns the default request message, which is used if the body contains no JSON object. */
   final Message prototype() {
     return (Message) ((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype();
   }
 
   abstract void send(Message message);
 
-  /** The service takes another message. */
+  /** Called when the service is ready to accept another message. */
   abstract void ready();
 
-  /** The answer is complete. The rest of the body, if there is any, is dropped. */
+  /** Called when the response is complete. Discards any remaining part of the request body. */
   void answered() {
     objects.clear();
     cancel(timeout);

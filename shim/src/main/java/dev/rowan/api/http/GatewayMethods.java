@@ -21,7 +21,7 @@ import java.util.Map;
 
 /**
  * The methods that {@link Gateway} serves, by path. The paths come from the {@code google.api.http}
- * options of the API. Reading them takes time; see {@link Gateway#prepare}.
+ * options of the API. Loading these options is slow; see {@link Gateway#prepare}.
  */
 final class GatewayMethods {
   private static final List<ServiceDescriptor> SERVICES =
@@ -40,7 +40,7 @@ final class GatewayMethods {
 
   private GatewayMethods() {}
 
-  // All of etcd's methods have messages as requests and responses.
+  // The cast is safe because the requests and responses of all etcd methods are protobuf messages.
   @SuppressWarnings("unchecked")
   private static Map<String, MethodDescriptor<Message, Message>> read() {
     Map<String, MethodDescriptor<Message, Message>> methods = new HashMap<>();

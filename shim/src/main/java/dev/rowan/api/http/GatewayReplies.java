@@ -13,34 +13,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replies to a call of the gateway, turned into an HTTP answer: one message as the whole of it,
- * or a line for each message of a stream. While the client does not read, the call is asked for no
- * more messages. gRPC calls this class on any thread. The work is done on the connection's event
- * loop, in the order of those calls, except that another thread prints large messages.
+ * Converts the replies of a gateway call into an HTTP response. A single reply becomes the whole
+ * body, and each message of a stream becomes one line. While the client isn't reading, no further
+ * messages are requested from the call.
+ *
+ * <p>gRPC may call this class on any thread. The work runs on the connection's event loop in the
+ * order of those calls, except that large messages are printed on another thread.
  */
 final class GatewayReplies extends ClientCall.Listener<Message> {
   private static final Logger log = LoggerFactory.getLogger(GatewayReplies.class);
 
-  /** Bytes of a message that an event loop turns into JSON itself. */
+  /**
+   * The size in bytes of the largest message that is converted to JSON directly on the event loop.
+   */
   private static final int IN_PLACE_BYTES_MAX = GatewayExchange.IN_PLACE_BYTES_MAX;
 
-  /** Messages of a stream that are requested ahead, so that a burst need not wait for each. */
+  /**
+   * The number of stream messages that are requested in advance, so that a burst isn't delayed by
+   * requesting each message separately.
+   */
   private static final int AHEAD_MAX = 8;
 
-  /** Requested of a call with one reply, as gRPC's stubs do: a second reply would be an error. */
+  /**
+   * The number of messages requested from a call that has a single reply. gRPC's stubs also request
+   * two, because a second reply would be an error.
+   */
   private static final int OF_ONE = 2;
 
-  /** NEW → OPEN ⇄ PRINTING, and finally DONE: answered, failed or abandoned. */
+  /**
+   * The transitions are NEW → OPEN ⇄ PRINTING, and finally DONE once the call has completed, failed
+   * or been abandoned.
+   */
   private enum State {
     NEW,
     OPEN,
 
-    /** Another thread turns a large message into JSON. Those behind it wait. */
+    /**
+     * Another thread is converting a large message to JSON. Later messages stay queued until it
+     * finishes.
+     */
     PRINTING,
     DONE
   }
 
-  /** A message, and its share of the memory if it is large. */
+  /** A reply message and, if the message is large, its memory reservation. */
   private record Reply(Message message, @Nullable JsonAnswer large) {}
 
   private record Printed(ByteString json, @Nullable JsonAnswer large) {}
@@ -61,9 +77,9 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   private @Nullable Status closed;
 
   /**
-   * Prepares for the replies of a call.
+   * Creates the listener for the replies of a call.
    *
-   * @param lines whether the server sends a stream
+   * @param lines whether the server sends a stream of replies
    */
   GatewayReplies(
       ClientCall<Message, Message> call,
@@ -122,7 +138,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     drain();
   }
 
-  /** Sends what was received, as far as the client reads it. */
+  /** Sends the queued replies for as long as the connection is writable. */
   void drain() {
     while (state == State.OPEN && !received.isEmpty() && responder.writable()) {
       Reply reply = received.remove();
@@ -148,7 +164,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     } catch (StatusRuntimeException noMemory) {
       failure = noMemory.getStatus();
     } catch (RuntimeException | Error e) {
-      log.atError().setCause(e).log("an answer could not be written");
+      log.atError().setCause(e).log("failed to convert a response to JSON");
       failure = Status.INTERNAL.withDescription("rowan: internal error");
     }
     large.release();
@@ -211,13 +227,13 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
       responder.line(ByteString.copyFromUtf8(Gateway.errorLine(status)));
       responder.end();
     } else {
-      // Only what the service itself rejects looks like a line of its stream, as in etcd.
+      // As in etcd, only an error from the service itself is formatted as a line of the stream.
       responder.whole(
           lines && closed != null ? Gateway.streamError(status) : Gateway.error(status));
     }
   }
 
-  /** Ends the call, and the answer with an error that the gateway itself found. */
+  /** Cancels the call and completes the response with an error that the gateway itself detected. */
   void fail(Status status) {
     if (state != State.DONE) {
       abandon();
@@ -226,7 +242,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     }
   }
 
-  /** Ends the call without an answer. */
+  /** Cancels the call without sending a response. */
   void abandon() {
     boolean running = state == State.OPEN || state == State.PRINTING;
     state = State.DONE;
@@ -236,7 +252,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
       release(whole.large);
     }
     if (running) {
-      call.cancel("the HTTP request is over", null);
+      call.cancel("the HTTP request has ended", null);
     }
   }
 }

@@ -19,18 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The health checks (H-2, H-3). They read as a client does, but without authentication, and answer
- * when the read succeeds or fails. Safe for any thread.
+ * The health checks (H-2, H-3). They read from the store as a client would, but without
+ * authentication, and respond once the read has succeeded or failed. Thread-safe.
  */
 public final class Health {
   private static final Logger log = LoggerFactory.getLogger(Health.class);
 
   private static final String OK = "";
 
-  /** Checks of /livez. */
+  /** The checks that /livez runs. */
   static final List<String> LIVE_CHECKS = List.of("serializable_read");
 
-  /** Checks of /readyz, in etcd's order. */
+  /** The checks that /readyz runs, in the same order as in etcd. */
   static final List<String> READY_CHECKS =
       List.of("data_corruption", "serializable_read", "linearizable_read", "non_learner");
 
@@ -41,10 +41,10 @@ public final class Health {
   private final HealthMetrics metrics;
 
   /**
-   * Health checks of one store.
+   * Creates the health checks for a store.
    *
-   * @param gate lets a linearizable read through
-   * @param alarms the active alarms, without blocking
+   * @param gate runs a linearizable read once the store has caught up
+   * @param alarms supplies the active alarms without blocking
    */
   public Health(
       Consumer<LinearizableRead> gate,
@@ -59,12 +59,15 @@ public final class Health {
     this.metrics = metrics;
   }
 
-  /** A check. Its result is empty on success, else it is the reason. */
+  /**
+   * A single health check. Its result is an empty string on success, and otherwise the reason for
+   * the failure.
+   */
   private interface Check {
     CompletableFuture<String> run();
   }
 
-  /** The pages by path. */
+  /** Returns the health pages, keyed by path. */
   Map<String, Page> pages() {
     Map<String, Page> pages = new HashMap<>();
     pages.put("/health", this::health);
@@ -102,7 +105,7 @@ public final class Health {
     for (AlarmMember alarm : alarms.get()) {
       AlarmType type = alarm.getAlarm();
       if (!excluded.contains(type.name())) {
-        // A client may raise an alarm by any number.
+        // A client can raise an alarm with any type number, including an unknown one.
         String name = type == AlarmType.UNRECOGNIZED ? "UNKNOWN" : type.name();
         reply.accept(health("ALARM " + name));
         return;
@@ -129,7 +132,7 @@ public final class Health {
   }
 
   /**
-   * The answer of /health.
+   * Builds the response for /health.
    *
    * @param reason why the member is unhealthy; empty if it is healthy
    */

@@ -28,42 +28,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An HTTP/1.1 connection. It answers its requests one after the other. While it answers one, it
- * reads the head of the next, because only a connection that reads notices that its client is gone.
- * Runs on the connection's event loop.
+ * An HTTP/1.1 connection, which serves its requests sequentially. While responding to one request,
+ * it already reads the head of the next, because a disconnect is only detected by reading. Runs on
+ * the connection's event loop.
  */
 final class HttpConnection extends ExchangeConnection {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
-  /** Time for the first request's head to arrive. */
+  /** The time limit for receiving the head of the first request. */
   static final Duration HEAD_MAX = Duration.ofSeconds(30);
 
-  /** Time between an answer and the next request's head. etcd's value. */
+  /**
+   * The maximum idle time between a response and the head of the next request. etcd uses the same
+   * value.
+   */
   static final Duration IDLE_MAX = Duration.ofMinutes(5);
 
-  /** Time for a body to arrive, except a stream's. */
+  /** The time limit for receiving a request body. It doesn't apply to streams. */
   static final Duration BODY_MAX = Duration.ofSeconds(60);
 
-  /** Time for the rest of a body whose request is already answered. */
+  /** The time limit for receiving the rest of a request body after the response has been sent. */
   private static final Duration LINGER_MAX = Duration.ofSeconds(5);
 
   /**
-   * How far the current request and its answer are. The answer of a stream begins while the body is
-   * still arriving. Any answer may, if it is an error.
+   * The progress of the current request and its response. The response to a stream starts while the
+   * request body is still arriving, and so may any error response.
    *
    * <pre>
-   *          head              last piece            answer begins             answer sent
+   *          head              last chunk           response starts           response sent
    * WAITING ─────► RECEIVING ────────────► RECEIVED ──────────────► ANSWERING ────────────► WAITING
    *                    │                                                ▲
-   *                    │ answer begins            last piece            │
+   *                    │ response starts          last chunk            │
    *                    └─────────────► STREAMING ───────────────────────┘
-   *                                        │ answer sent
+   *                                        │ response sent
    *                                        ▼
-   *                                    LINGERING ──── last piece ────► closed
+   *                                    LINGERING ──── last chunk ────► closed
    * </pre>
    *
-   * <p>What is not HTTP is rejected like a request whose body is still arriving, since nobody knows
-   * where the next request would begin. If an answer has begun, the connection is closed instead.
+   * <p>Input that is not valid HTTP is rejected like a request whose body is still arriving,
+   * because the start of the next request can't be determined. If a response has already started,
+   * the connection is closed instead.
    */
   private enum State {
     WAITING,
@@ -73,8 +77,8 @@ final class HttpConnection extends ExchangeConnection {
     ANSWERING,
 
     /**
-     * Reads and drops the rest of the body. A connection that is closed with bytes unread may lose
-     * the answer on its way to the client.
+     * The rest of the request body is read and discarded, because closing a connection with unread
+     * bytes can prevent the response from reaching the client.
      */
     LINGERING;
 
@@ -87,10 +91,10 @@ final class HttpConnection extends ExchangeConnection {
   private State state = State.WAITING;
   private @Nullable ScheduledFuture<?> deadline;
 
-  /** The head of the next request, if it arrived before the answer was sent. */
+  /** The head of the next request, if it arrived before the current response was sent. */
   private @Nullable HttpRequest next;
 
-  // Of the current request.
+  // These fields describe the current request.
   private HttpVersion version = HttpVersion.HTTP_1_1;
   private @Nullable String readableFor;
   private boolean keepAlive;
@@ -187,7 +191,7 @@ final class HttpConnection extends ExchangeConnection {
 
   private void bodyEnd(Exchange current) {
     if (state == State.LINGERING) {
-      // The last piece itself was rejected.
+      // The last chunk of the body caused the rejection, so there is nothing left to read.
       close();
       return;
     }
@@ -248,7 +252,7 @@ final class HttpConnection extends ExchangeConnection {
       Gateway.HEADERS.forEach(header -> response.headers().set(header.name(), header.value()));
     }
     if (version.equals(HttpVersion.HTTP_1_0)) {
-      // HTTP/1.0 has no chunks, so the end of the connection marks the end of the answer.
+      // HTTP/1.0 has no chunked encoding, so closing the connection marks the end of the response.
       keepAlive = false;
     } else {
       HttpUtil.setTransferEncodingChunked(response, true);
@@ -277,7 +281,10 @@ final class HttpConnection extends ExchangeConnection {
     }
   }
 
-  /** Shows the client the end of the answer, and reads what it still sends. */
+  /**
+   * Signals the end of the response to the client, and discards any data that the client still
+   * sends.
+   */
   private void linger() {
     state = State.LINGERING;
     closeAfter(LINGER_MAX);
@@ -288,7 +295,7 @@ final class HttpConnection extends ExchangeConnection {
     more();
   }
 
-  /** Serves the next request, which may be there already. */
+  /** Serves the next request, which may have arrived already. */
   private void nextRequest() {
     state = State.WAITING;
     closeAfter(IDLE_MAX);

@@ -16,13 +16,13 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which requests are allowed, and which web pages may read the answers (H-1, A-12). A set
- * with {@code *} allows all.
+ * Decides which requests are allowed, and which web pages may read the responses (H-1, A-12). A set
+ * that contains {@code *} allows every value.
  *
- * @param origins origins whose pages may call the gateway and read answers, next to the server's
- *     own
- * @param hosts host names under which a server without TLS may be called. This stops pages whose
- *     own host name was made to resolve to the server's address
+ * @param origins the origins, in addition to the server's own, whose pages may call the gateway and
+ *     read its responses
+ * @param hosts the host names that clients may use to reach a server without TLS. This blocks DNS
+ *     rebinding, in which a page's own host name is made to resolve to the server's address
  * @param certificatesAreUsers whether a client certificate's common name identifies a user. The
  *     gateway does not support that, so it rejects requests that may rely on it
  */
@@ -38,7 +38,10 @@ public record HttpOrigins(
     hosts = Set.copyOf(hosts);
   }
 
-  /** The answer to a request that is not allowed, or null. */
+  /**
+   * Returns the error response for a request that is not allowed, or null if the request is
+   * allowed.
+   */
   @Nullable Answer rejection(HttpRequest head, String path, @Nullable SSLSession tls) {
     HttpHeaders headers = head.headers();
     if (path.startsWith(Gateway.PREFIX)
@@ -52,7 +55,7 @@ public record HttpOrigins(
           ? null
           : Answer.error(
               HttpResponseStatus.MISDIRECTED_REQUEST,
-              "the host \"" + host + "\" is not among those of --host-whitelist");
+              "the host \"" + host + "\" is not listed in --host-whitelist");
     }
     if (path.startsWith(Gateway.PREFIX) && certificatesAreUsers.getAsBoolean() && hasName(tls)) {
       return Answer.error(
@@ -64,28 +67,33 @@ public record HttpOrigins(
   }
 
   /**
-   * Checks the page on whose behalf a browser calls. A browser sends a plain POST, and opens a
-   * WebSocket, without a preflight request, so response headers cannot stop them. Other clients
-   * send no origin.
+   * Returns whether the web page that made a browser send this request is allowed to do so.
+   * Browsers send a plain POST and open a WebSocket without a preflight request, so response
+   * headers cannot prevent either. Clients other than browsers send no Origin header.
    */
   private boolean allowsOrigin(HttpHeaders headers, boolean tls) {
     String given = headers.get(HttpHeaderNames.ORIGIN);
     if (given == null || allows(origins, normalized(given))) {
       return true;
     }
-    // The browser knows best, because a proxy may have changed the host and the scheme.
+    // The browser's own verdict takes precedence, because a proxy may have changed the host and the
+    // scheme.
     String site = headers.get("Sec-Fetch-Site");
     if (site != null) {
       return site.equals("same-origin");
     }
     String origin = normalized(given);
     String host = headers.get(HttpHeaderNames.HOST, "");
-    // Without TLS here, a proxy may have ended it.
+    // An https origin is accepted even on a connection without TLS, because a proxy may have
+    // terminated TLS.
     return origin.equals(normalized("https://" + host))
         || (!tls && origin.equals(normalized("http://" + host)));
   }
 
-  /** An origin as browsers write it: in lower case, and without its scheme's default port. */
+  /**
+   * Normalizes an origin to the form that browsers send: in lower case, and without the scheme's
+   * default port.
+   */
   private static String normalized(String origin) {
     return DEFAULT_PORT.matcher(origin.toLowerCase(Locale.ROOT)).replaceFirst("$1$2");
   }
@@ -104,7 +112,10 @@ public record HttpOrigins(
     return name != null && !name.isEmpty();
   }
 
-  /** The value of the answer's Access-Control-Allow-Origin header, or null for none. */
+  /**
+   * Returns the value for the response's Access-Control-Allow-Origin header, or null to omit the
+   * header.
+   */
   @Nullable String readableFor(HttpHeaders headers) {
     if (allows(origins, "*")) {
       return "*";

@@ -15,32 +15,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
 /**
- * Sets up HTTP/1.1 connections, over TCP, TLS or unix sockets. Called on a connection's event loop
- * once its protocol is known. The caller then passes on the bytes that it has read. Turns off
- * automatic reading, because {@link HttpConnection} reads only when it has room. Safe for any
- * thread.
+ * Sets up HTTP/1.1 connections over TCP, TLS or unix sockets. It is called on a connection's event
+ * loop once the protocol is known, and the caller then forwards the bytes that it has already read.
+ * Automatic reading is turned off, because {@link HttpConnection} reads only when it is ready for
+ * more data. Thread-safe.
  */
 public final class HttpPipeline implements HttpHandlers {
-  /** Bytes of a request's first line. */
+  /** The maximum length of the request line, in bytes. */
   static final int LINE_BYTES_MAX = 64 * 1024;
 
-  /** Bytes of a request's headers. etcd allows 1 MiB, which no client needs. */
+  /**
+   * The maximum size of a request's headers, in bytes. etcd allows 1 MiB, which no client needs.
+   */
   static final int HEADERS_BYTES_MAX = 128 * 1024;
 
-  /** Bytes of a body that are passed on at a time. */
+  /** The maximum size of the chunks in which a request body is delivered, in bytes. */
   private static final int PIECE_BYTES_MAX = 64 * 1024;
 
-  /** Time in which a client may read nothing of what is sent to it. */
+  /** How long a client may go without reading any of the data sent to it. */
   private static final Duration STALL_MAX = Duration.ofSeconds(60);
 
   private volatile Site site;
 
-  /** Serves a site until {@link #serve} replaces it. */
+  /** Creates a pipeline that serves a site until {@link #serve} replaces it. */
   public HttpPipeline(Site site) {
     this.site = site;
   }
 
-  /** Replaces the site, from the next request on each connection. */
+  /** Replaces the site. The change takes effect with the next request on each connection. */
   public void serve(Site next) {
     site = next;
   }
@@ -69,8 +71,8 @@ public final class HttpPipeline implements HttpHandlers {
   }
 
   /**
-   * Closes a connection whose client has stopped reading, because the bytes that wait for it take
-   * memory. A connection for which nothing waits is left alone.
+   * Closes a connection whose client has stopped reading, because its pending writes consume
+   * memory. An idle connection without pending writes stays open.
    */
   private static final class StalledWrites extends IdleStateHandler {
     StalledWrites() {

@@ -31,9 +31,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request on an HTTP/2 connection, and its answer. Pieces of the body wait here until the
- * exchange has room. The client may send more only after a piece was used. Runs on the connection's
- * event loop.
+ * One request on an HTTP/2 connection, and its response. Chunks of the body are queued here until
+ * the exchange is ready for them, and the client may only send more once a chunk has been consumed.
+ * Runs on the connection's event loop.
  */
 final class HttpStream implements Responder {
   private final Http2ConnectionHandler handler;
@@ -51,7 +51,7 @@ final class HttpStream implements Responder {
 
   private @Nullable ChannelFuture lastWrite;
 
-  /** Whether the answer has no body, whatever its Content-Length says. */
+  /** Whether the response is sent without a body, regardless of its Content-Length. */
   private boolean headersOnly;
 
   HttpStream(
@@ -65,7 +65,7 @@ final class HttpStream implements Responder {
     this.held = held;
   }
 
-  /** Takes the request's head. */
+  /** Starts serving the request once its headers have arrived. */
   void begin(Site site, Http2Headers headers, boolean end) throws Http2Exception {
     HttpRequest head = HttpConversionUtil.toHttpRequest(stream.id(), headers, true);
     headersOnly = head.method().equals(HttpMethod.HEAD);
@@ -91,14 +91,14 @@ final class HttpStream implements Responder {
     }
   }
 
-  /** Takes a piece of the body, and releases it. */
+  /** Queues a chunk of the request body. The buffer is released once it has been consumed. */
   void piece(ByteBuf piece) {
     pieces.add(piece);
     held.accept(piece.readableBytes());
     deliver();
   }
 
-  /** The body is complete. */
+  /** Called when the whole request body has been received. */
   void ended() {
     bodyEnded = true;
     cancelDeadline();
@@ -124,7 +124,7 @@ final class HttpStream implements Responder {
     }
   }
 
-  /** Lets the client send as many bytes again. */
+  /** Returns consumed bytes to the flow-control window, so that the client can send more. */
   private void used(int bytes) {
     try {
       if (handler.connection().local().flowController().consumeBytes(stream, bytes)) {
@@ -137,7 +137,8 @@ final class HttpStream implements Responder {
 
   @Override
   public void more() {
-    // As a task of its own: an exchange may ask for more from within each piece.
+    // This runs as a separate task to avoid recursion, because an exchange may ask for more while
+    // it handles each chunk.
     loop()
         .execute(() -> {
           wanted = true;
@@ -202,13 +203,16 @@ final class HttpStream implements Responder {
     answerBegun = true;
     more.forEach(header -> headers.set(header.name(), header.value()));
     StandardHeaders.add(headers, readableFor, true, HttpVersion.HTTP_1_1);
-    // Leaves out what concerns an HTTP/1.1 connection.
+    // The conversion drops the headers that are specific to an HTTP/1.1 connection.
     Http2Headers http2 = HttpConversionUtil.toHttp2Headers(headers, true);
     http2.status(status.codeAsText());
     var _ = handler.encoder().writeHeaders(ctx, stream.id(), http2, 0, false, ctx.newPromise());
   }
 
-  /** Sends the rest of the answer. The client need not send the rest of its request. */
+  /**
+   * Sends the last part of the response. If the client is still sending its request, the stream is
+   * then reset so that the client can stop.
+   */
   private void finish(ByteBuf last) {
     exchange = null;
     boolean sending = stream.state().remoteSideOpen();
@@ -229,7 +233,7 @@ final class HttpStream implements Responder {
     handler.flush(ctx);
   }
 
-  /** The stream is closed, by whichever side. */
+  /** Called when either side has closed the stream. */
   void closed() {
     cancelDeadline();
     Exchange abandoned = exchange;

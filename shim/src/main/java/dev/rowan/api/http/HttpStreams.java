@@ -15,9 +15,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves pages and JSON on an HTTP/2 connection, beside the calls of gRPC: reverse proxies and
- * browsers use one connection for everything. The content type tells them apart, as in etcd. Runs
- * on the connection's event loop.
+ * Serves pages and JSON on an HTTP/2 connection alongside gRPC calls, because reverse proxies and
+ * browsers use one connection for everything. As in etcd, the content type distinguishes the two
+ * kinds of request. Runs on the connection's event loop.
  */
 final class HttpStreams extends Http2FrameListenerDecorator {
   private static final String GRPC = "application/grpc";
@@ -39,7 +39,10 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     requests = handler.connection().newKey();
   }
 
-  /** Takes the streams that are not gRPC's. The handler keeps the others. */
+  /**
+   * Installs a listener that intercepts the non-gRPC streams of a connection. gRPC streams remain
+   * with the existing handler.
+   */
   static void install(HttpPipeline pipeline, Http2ConnectionHandler handler, IntConsumer held) {
     var streams = new HttpStreams(pipeline, handler, held, handler.decoder().frameListener());
     handler.decoder().frameListener(streams);
@@ -69,12 +72,14 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Returns whether the headers are not gRPC's. */
+  /**
+   * Handles a headers frame unless it belongs to a gRPC call, and returns whether it was handled.
+   */
   private boolean took(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean end)
       throws Http2Exception {
     HttpStream known = request(streamId);
     if (known != null) {
-      // These are trailers, which nobody needs.
+      // A second headers frame contains trailers, which are ignored.
       known.ended();
       return true;
     }
@@ -128,14 +133,15 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     if (end) {
       request.ended();
     }
-    // The stream gives the rest back when the piece was used.
+    // Only the padding is consumed here. The stream consumes the data bytes once the chunk has been
+    // processed.
     return padding;
   }
 
   @Override
   public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long error)
       throws Http2Exception {
-    // gRPC counts resets, and closes a connection that sends too many.
+    // gRPC must see every reset, because it closes a connection that sends too many.
     super.onRstStreamRead(ctx, streamId, error);
   }
 }

@@ -32,7 +32,7 @@ final class Json {
     try {
       return PRINTER.print(message);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("only an Any has no JSON, and etcd's API has none", e);
+      throw new IllegalStateException("only an Any can fail to convert to JSON, and etcd's API does not use Any", e);
     }
   }
 
@@ -41,9 +41,10 @@ final class Json {
   }
 
   /**
-   * Parses a JSON object as a message.
+   * Parses a JSON object into a message.
    *
-   * @throws StatusException if it is not JSON, has a field twice, or does not match the message
+   * @throws StatusException if the input is not valid JSON, contains a duplicate field, or does not
+   *     match the message type
    */
   static Message parse(ByteString json, Message prototype) throws StatusException {
     try {
@@ -56,15 +57,15 @@ final class Json {
     } catch (CharacterCodingException e) {
       throw JsonObjects.malformed("the request's body is not UTF-8");
     } catch (InvalidProtocolBufferException e) {
-      throw JsonObjects.malformed("the request's body does not fit: " + e.getMessage());
+      throw JsonObjects.malformed("the request body does not match the expected message type: " + e.getMessage());
     } catch (IOException | RuntimeException e) {
       throw JsonObjects.malformed("the request's body is not JSON: " + e.getMessage());
     }
   }
 
   /**
-   * Checks the syntax strictly. The parser of messages accepts some malformed JSON, and repeated
-   * fields.
+   * Checks the JSON syntax strictly, because the protobuf parser accepts some malformed JSON as
+   * well as duplicate fields.
    */
   private static void check(String text) throws IOException, StatusException {
     var reader = new JsonReader(new StringReader(text));
@@ -93,7 +94,7 @@ final class Json {
           }
         }
         case STRING -> {
-          // Half of a surrogate pair would become a question mark.
+          // An unpaired surrogate is rejected because it would be encoded as a question mark.
           if (escaped && !StandardCharsets.UTF_8.newEncoder().canEncode(reader.nextString())) {
             throw JsonObjects.malformed("the request's body has an invalid escape in a string");
           } else if (!escaped) {

@@ -13,11 +13,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A large message on its way to an HTTP client. It takes memory from a budget for the message and
- * for its JSON, until it is released. One thread prints it, and any thread may release it.
+ * A large message that is being sent to an HTTP client. It reserves memory from a budget for both
+ * the message and its JSON form until it is released. Only one thread prints it, but any thread may
+ * release it.
  */
 final class JsonAnswer {
-  /** Copies of the text: one in pieces while it is printed, and one that is sent. */
+  /**
+   * The number of copies of the JSON text in memory: one is built in chunks during printing, and
+   * the other is sent.
+   */
   private static final int TEXT_COPIES = 2;
 
   private static final int PIECE_BYTES = 64 * 1024;
@@ -27,9 +31,9 @@ final class JsonAnswer {
   private final AtomicLong taken = new AtomicLong();
 
   /**
-   * Reserves memory for a message that waits to be printed.
+   * Reserves memory for a message that has yet to be printed.
    *
-   * @throws StatusRuntimeException if there is too little
+   * @throws StatusRuntimeException if the budget has too little memory left
    */
   JsonAnswer(Message message, BodyBudget budget) {
     this.message = message;
@@ -40,7 +44,7 @@ final class JsonAnswer {
   /**
    * Prints the message as JSON on one line.
    *
-   * @throws StatusRuntimeException if there is too little memory
+   * @throws StatusRuntimeException if the budget has too little memory left
    */
   ByteString print() {
     ByteString.Output text = ByteString.newOutput(PIECE_BYTES);
@@ -57,13 +61,14 @@ final class JsonAnswer {
             text.write(bytes, offset, length);
           }
         };
-    // Not closed after a rejection, because closing would write again.
+    // The writer isn't closed, because closing it after a rejected write would trigger another
+    // write.
     Writer writer = new BufferedWriter(new OutputStreamWriter(counted, StandardCharsets.UTF_8));
     try {
       Json.print(message, writer);
       writer.flush();
     } catch (IOException e) {
-      throw new IllegalStateException("memory does not fail to be written", e);
+      throw new IllegalStateException("unexpected failure writing to an in-memory buffer", e);
     }
     return text.toByteString();
   }

@@ -7,16 +7,16 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a body into its JSON objects, which may follow each other with or without space. It finds
- * the end of an object by counting braces outside of strings. The parser checks the rest. Holds a
- * limited number of bytes. Not thread-safe.
+ * Splits a request body into JSON objects, which may or may not be separated by whitespace. It
+ * finds the end of an object by counting the braces outside strings, and leaves all other
+ * validation to the parser. The number of buffered bytes is limited. Not thread-safe.
  */
 final class JsonObjects {
   private static final int START_BYTES = 1024;
 
   /**
-   * Values in one object. Each takes memory when it is parsed, and no request of etcd's API needs
-   * as many.
+   * The maximum number of values in one object. Each parsed value needs memory, and no etcd request
+   * needs this many.
    */
   private static final int VALUES_MAX = 100_000;
 
@@ -27,32 +27,35 @@ final class JsonObjects {
   private int begin;
   private int end;
 
-  // The object that begins at "begin": how far it has been read, and what was found.
+  // These fields hold the scan position and state for the object that starts at offset "begin".
   private int at;
   private int depth;
   private int values;
   private boolean inString;
   private boolean escaped;
 
-  /** Whether the body has no more pieces. */
+  /** Whether the last chunk of the body has arrived. */
   private boolean bodyEnded;
 
-  /** Holds at most {@code bytesMax} bytes at a time, which it takes from a budget. */
+  /**
+   * Creates a splitter that buffers at most {@code bytesMax} bytes at a time, reserving them from a
+   * budget.
+   */
   JsonObjects(int bytesMax, BodyBudget budget) {
     this.bytesMax = bytesMax;
     this.budget = budget;
   }
 
   /**
-   * Adds a piece of the body.
+   * Appends a chunk of the body.
    *
-   * @throws StatusException if that makes too many bytes
+   * @throws StatusException if the buffered bytes would exceed the limit or the budget
    */
   void add(ByteBuf piece) throws StatusException {
     int bytes = piece.readableBytes();
     if (end - begin + bytes > bytesMax) {
       throw Status.RESOURCE_EXHAUSTED
-          .withDescription("a message of the request's body is larger than " + bytesMax + " bytes")
+          .withDescription("a message in the request body is larger than " + bytesMax + " bytes")
           .asException();
     }
     if (end + bytes > gathered.length) {
@@ -72,7 +75,7 @@ final class JsonObjects {
     int more = Math.max(0, capacity - gathered.length);
     if (!budget.take(more)) {
       throw Status.RESOURCE_EXHAUSTED
-          .withDescription("the server holds too many requests over HTTP that are not complete")
+          .withDescription("the server is buffering too many incomplete HTTP requests")
           .asException();
     }
     held += more;
@@ -94,9 +97,10 @@ final class JsonObjects {
   }
 
   /**
-   * Returns the next object, or null if there is none that is complete.
+   * Returns the next object, or null if no complete object is available.
    *
-   * @throws StatusException if something else begins, or if the body ended within an object
+   * @throws StatusException if the next value is not an object, or if the body ended in the middle
+   *     of an object
    */
   @Nullable ByteString next() throws StatusException {
     if (depth == 0) {
@@ -112,7 +116,7 @@ final class JsonObjects {
       }
       if (values > VALUES_MAX) {
         throw Status.RESOURCE_EXHAUSTED
-            .withDescription("an object of the request's body has more than 100000 values")
+            .withDescription("an object in the request body has more than 100000 values")
             .asException();
       }
     }
@@ -160,12 +164,12 @@ final class JsonObjects {
     return b == '}' && depth == 0;
   }
 
-  /** Whether an object has begun and is not complete. */
+  /** Returns whether an object has started but is not yet complete. */
   boolean inObject() {
     return depth > 0;
   }
 
-  /** Drops all bytes and returns them to the budget. */
+  /** Discards all buffered bytes and returns their memory to the budget. */
   void clear() {
     budget.giveBack(held);
     held = 0;

@@ -19,14 +19,19 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The console of a remote server on 127.0.0.1, for one browser and for reads only. Any thread. */
+/**
+ * Serves a read-only console for a remote server on 127.0.0.1, restricted to a single browser.
+ * Thread-safe.
+ */
 public final class LoopbackConsole implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
 
-  /** Bytes of a request. The largest ones list keys to leave out. */
+  /**
+   * The maximum size of a request, in bytes. The largest requests contain lists of keys to exclude.
+   */
   private static final int MESSAGE_BYTES_MAX = 2 << 20;
 
-  /** The methods that change nothing, except for a login. */
+  /** The methods that the console may call. Apart from logging in, they are all read-only. */
   private static final Set<String> READS =
       Set.of(
           "rowanpb.History/Range",
@@ -50,11 +55,11 @@ public final class LoopbackConsole implements AutoCloseable {
   }
 
   /**
-   * Starts to serve.
+   * Starts serving the console.
    *
-   * @param port 0 picks a free one
-   * @param server gives the channel for each call
-   * @throws IOException if the port is taken
+   * @param port the port to listen on, or 0 to pick a free port
+   * @param server supplies the channel for each call
+   * @throws IOException if the port is already in use
    */
   public static LoopbackConsole open(int port, Supplier<Channel> server) throws IOException {
     BrowserSession browser = new BrowserSession();
@@ -84,7 +89,7 @@ public final class LoopbackConsole implements AutoCloseable {
         loops, URI.create("http://" + HOST + ":" + chosen + browser.entrance()));
   }
 
-  /** The address with the token. */
+  /** Returns the console's URL, including the one-time token. */
   public URI address() {
     return address;
   }
@@ -94,7 +99,7 @@ public final class LoopbackConsole implements AutoCloseable {
     loops.close();
   }
 
-  /** Passes reads on, and refuses all other calls. */
+  /** A channel that forwards reads and rejects all other calls. */
   private static final class Reads extends Channel {
     private final Supplier<Channel> server;
 
@@ -119,7 +124,7 @@ public final class LoopbackConsole implements AutoCloseable {
     @Override
     public void start(Listener<R> listener, Metadata headers) {
       listener.onClose(
-          Status.PERMISSION_DENIED.withDescription("rowan: this console only reads"),
+          Status.PERMISSION_DENIED.withDescription("rowan: this console is read-only"),
           new Metadata());
     }
 

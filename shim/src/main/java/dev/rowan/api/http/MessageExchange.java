@@ -9,8 +9,9 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that takes one message: the first JSON object of the body. The call begins when the body
- * is complete. A rejection waits for that too, so that the client can use the connection again.
+ * A call with a single request message, which is the first JSON object in the body. The call starts
+ * once the whole body has arrived. A rejection is also delayed until then, so that the client can
+ * reuse the connection.
  */
 final class MessageExchange extends GatewayExchange {
   private @Nullable Status rejection;

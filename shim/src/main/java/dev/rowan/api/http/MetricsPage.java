@@ -13,11 +13,14 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The metrics in Prometheus' text format. Answers any HTTP method. */
+/** Serves the metrics in the Prometheus text format, in response to any HTTP method. */
 record MetricsPage(PrometheusRegistry registry, Executor threads) implements Page {
   private static final Logger log = LoggerFactory.getLogger(MetricsPage.class);
 
-  /** The same type as etcd's. Rowan's names need no other escaping either. */
+  /**
+   * The same content type as etcd sends. Rowan's metric names don't need a different escaping
+   * scheme.
+   */
   private static final String METRICS_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
@@ -36,7 +39,7 @@ record MetricsPage(PrometheusRegistry registry, Executor threads) implements Pag
       return scrape();
     } catch (RuntimeException | Error e) {
       log.atError().setCause(e).log("the metrics could not be read");
-      return Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "the log says why");
+      return Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "see the server log for details");
     }
   }
 
@@ -45,7 +48,7 @@ record MetricsPage(PrometheusRegistry registry, Executor threads) implements Pag
     try {
       PrometheusTextFormatWriter.create().write(text, registry.scrape());
     } catch (IOException e) {
-      throw new UncheckedIOException("memory does not fail to be written", e);
+      throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
     }
     return new Answer(
         HttpResponseStatus.OK,

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Answers the requests for one path. The request's body is ignored. */
+/** Handles the requests for one path. The request body is ignored. */
 interface Page {
   /**
-   * Answers one request. Called on an event loop, so it must not block.
+   * Responds to one request. This method is called on an event loop, so it must not block.
    *
-   * @param query the request's parameters
-   * @param reply called once, on any thread
+   * @param query the request's query parameters
+   * @param reply receives the response; must be called once, on any thread
    */
   void answer(Map<String, List<String>> query, Consumer<Answer> reply);
 
-  /** Whether only GET is allowed. */
+  /** Returns whether GET is the only allowed method. */
   default boolean forGetAlone() {
     return true;
   }

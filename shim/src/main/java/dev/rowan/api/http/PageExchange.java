@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request for a page. Its body is read and dropped, so that the connection can be used again. */
+/**
+ * A request for a page. The request body is read and discarded, so that the connection can be
+ * reused.
+ */
 final class PageExchange implements Exchange {
   private static final Logger log = LoggerFactory.getLogger(PageExchange.class);
 
@@ -23,7 +26,7 @@ final class PageExchange implements Exchange {
     this.responder = responder;
   }
 
-  /** Answers a request whose answer is known from its head. */
+  /** Creates an exchange that sends a fixed response, already determined from the request head. */
   static PageExchange of(Answer answer, Responder responder) {
     return new PageExchange((query, reply) -> reply.accept(answer), Map.of(), responder);
   }
@@ -39,7 +42,7 @@ final class PageExchange implements Exchange {
     try {
       page.answer(query, reply);
     } catch (RuntimeException e) {
-      log.atError().setCause(e).log("a page failed");
+      log.atError().setCause(e).log("failed to serve an HTTP page");
       send(Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error"));
     }
   }

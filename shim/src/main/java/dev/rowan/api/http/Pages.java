@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** The pages of an instance by path, except the gateway's (H-1 to H-4). Safe for any thread. */
+/**
+ * The HTTP pages of an instance, keyed by path (H-1 to H-4). The gateway's paths are not included.
+ * Thread-safe.
+ */
 public final class Pages {
   private final Map<String, Page> both = new HashMap<>();
   private final Map<String, Page> clients = new HashMap<>();
@@ -23,11 +26,11 @@ public final class Pages {
   public record Versions(String server, String cluster, String storage) {}
 
   /**
-   * Creates the pages of one instance.
+   * Creates the pages of an instance.
    *
-   * @param threads scrape the metrics, which may query the database
-   * @param versions read for each request
-   * @param raftStatus the value of raft.status in /debug/vars
+   * @param threads the executor for metrics scrapes, which may query the database
+   * @param versions supplies the versions for each request
+   * @param raftStatus supplies the value of raft.status in /debug/vars
    */
   public Pages(
       Health health,
@@ -59,7 +62,10 @@ public final class Pages {
     return Answer.of(HttpResponseStatus.OK, "application/json", json.toString());
   }
 
-  /** Leaves out the command line, as etcd does, because it may contain the database's password. */
+  /**
+   * Builds the response for /debug/vars. Like etcd, it omits the command line, which may contain
+   * the database password.
+   */
   private static Answer vars(JsonObject raftStatus) {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();

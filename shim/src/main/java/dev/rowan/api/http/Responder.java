@@ -4,30 +4,33 @@ import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.EventExecutor;
 
 /**
- * Takes the answer to an {@link Exchange}: an HTTP response, or messages of a WebSocket. Only
- * {@link #loop} may be called on another thread than the event loop.
+ * Sends the response of an {@link Exchange}, either as an HTTP response or as WebSocket messages.
+ * All methods except {@link #loop} must be called on the event loop.
  */
 interface Responder {
   EventExecutor loop();
 
-  /** Sends a complete answer. */
+  /** Sends a complete response. */
   void whole(Answer answer);
 
   /**
-   * Sends a line of a streamed answer. The text has no line break. The first line begins the
-   * answer.
+   * Sends one line of a streamed response. The JSON must not contain a line break. Sending the
+   * first line starts the response.
    */
   void line(ByteString json);
 
-  /** Runs a task once everything that was sent so far is written or dropped. */
+  /** Runs a task once everything sent so far has been written or discarded. */
   void whenWritten(Runnable task);
 
-  /** Ends a streamed answer. */
+  /** Finishes a streamed response. */
   void end();
 
-  /** Whether the client reads what is sent. If not, the exchange should send nothing more. */
+  /**
+   * Returns whether the client is keeping up with the response. If it isn't, the exchange should
+   * pause sending.
+   */
   boolean writable();
 
-  /** Requests the next piece of the request's body. */
+  /** Requests the next chunk of the request body. */
   void more();
 }

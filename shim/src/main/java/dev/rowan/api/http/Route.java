@@ -19,17 +19,17 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a request is served, decided by its head alone.
+ * Describes how to serve a request, based only on the request head.
  *
- * @param readableFor the value of the answer's Access-Control-Allow-Origin header, or null
- * @param endless whether the body has no time limit because it is a stream's
- * @param exchange starts to serve the request
+ * @param readableFor the value for the response's Access-Control-Allow-Origin header, or null
+ * @param endless whether the body is a stream and therefore has no time limit
+ * @param exchange starts serving the request
  */
 record Route(
     @Nullable String readableFor, boolean endless, Function<Responder, Exchange> exchange) {
   private static final String BETA = "/v3beta/";
 
-  /** Proxies may send a whole URL. */
+  /** Matches the scheme and host of an absolute URL, which proxies may send instead of a path. */
   private static final Pattern ABSOLUTE = Pattern.compile("^https?://[^/?]*/?");
 
   static Route of(Site site, HttpRequest head, ChannelHandlerContext ctx) {
@@ -103,8 +103,8 @@ record Route(
   }
 
   /**
-   * Rejects a request and closes the connection. A client that violates HTTP once may do so with
-   * the next request too.
+   * Returns a route that rejects the request and closes the connection, because a client that has
+   * violated the HTTP protocol once may do so again in its next request.
    */
   private static Route malformed(String text) {
     Answer answer = Answer.error(HttpResponseStatus.BAD_REQUEST, text);

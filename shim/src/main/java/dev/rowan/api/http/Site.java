@@ -3,7 +3,7 @@ package dev.rowan.api.http;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The pages and the gateway that one address serves. Immutable. */
+/** The pages and the gateway that are served at one address. Immutable. */
 public final class Site {
   private static final Page NOT_FOUND = (query, reply) -> reply.accept(Answer.notFound());
 
@@ -30,32 +30,32 @@ public final class Site {
   }
 
   /**
-   * The site of the client URLs.
+   * Creates the site for the client URLs.
    *
    * @param gateway null if --enable-grpc-gateway is off
-   * @param console null without --enable-console
+   * @param console null if --enable-console is off
    */
   public static Site forClients(
       Pages pages, @Nullable Gateway gateway, @Nullable Console console, HttpOrigins access) {
     return new Site(pages.forClients(), NOT_FOUND, gateway, console, access, null);
   }
 
-  /** The site of --listen-metrics-urls. */
+  /** Creates the site for --listen-metrics-urls. */
   public static Site forMetrics(Pages pages) {
     return new Site(pages.forMetrics(), NOT_FOUND, null, null, null, null);
   }
 
-  /** The site of the client URLs until the store is loaded. */
+  /** Creates the site that is served at the client URLs until the store has loaded. */
   public static Site forClients(StartPages pages, HttpOrigins access) {
     return new Site(pages.all(), pages::notYet, null, null, access, null);
   }
 
-  /** The site of --listen-metrics-urls until the store is loaded. */
+  /** Creates the site that is served at --listen-metrics-urls until the store has loaded. */
   public static Site forMetrics(StartPages pages) {
     return new Site(pages.all(), NOT_FOUND, null, null, null, null);
   }
 
-  /** The site of {@code rowan console}. */
+  /** Creates the site for {@code rowan console}. */
   static Site behind(BrowserSession browser, Gateway gateway, HttpOrigins access) {
     return new Site(Map.of(), NOT_FOUND, gateway, new Console(), access, browser);
   }

@@ -10,9 +10,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The headers of every answer. */
+/** The headers that are added to every response. */
 final class StandardHeaders {
-  /** HTTP's date format. Java's own omits a leading zero of the day. */
+  /** The HTTP date format. Java's built-in formatter omits the leading zero of the day. */
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
           .withZone(ZoneOffset.UTC);
@@ -20,11 +20,11 @@ final class StandardHeaders {
   private StandardHeaders() {}
 
   /**
-   * Adds the headers.
+   * Adds the standard headers to a response.
    *
    * @param readableFor the value of Access-Control-Allow-Origin, or null
    * @param keepAlive whether the connection stays open
-   * @param version the request's version
+   * @param version the HTTP version of the request
    */
   static void add(
       HttpHeaders headers, @Nullable String readableFor, boolean keepAlive, HttpVersion version) {

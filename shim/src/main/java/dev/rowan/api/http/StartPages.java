@@ -12,20 +12,20 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The pages of a process that is still starting. It is alive but not ready, and the pages say what
- * it waits for. Safe for any thread.
+ * The pages served while the process is still starting. They report that it is alive but not ready,
+ * and what it is waiting for. Thread-safe.
  */
 public final class StartPages {
   private final HealthMetrics health;
   private final Page metrics;
   private volatile Stage stage = Stage.LOADING;
 
-  /** What the start waits for. */
+  /** The stages of startup. */
   public enum Stage {
     DATABASE("waiting for the database"),
     MEMBERS("waiting for the other members"),
     RESTORING("restoring the store from its archive"),
-    COPYING("copying the store that it follows"),
+    COPYING("copying the store from its source"),
     LOADING("loading the store");
 
     private final String text;
@@ -36,21 +36,21 @@ public final class StartPages {
   }
 
   /**
-   * Creates the pages of one start.
+   * Creates the pages to serve during startup.
    *
-   * @param threads scrape the metrics
+   * @param threads the executor for metrics scrapes
    */
   public StartPages(HealthMetrics health, PrometheusRegistry registry, Executor threads) {
     this.health = health;
     this.metrics = new MetricsPage(registry, threads);
   }
 
-  /** The start has reached its next stage. */
+  /** Records that startup has reached a new stage. */
   public void reached(Stage next) {
     stage = next;
   }
 
-  /** The pages by path: the health checks and the metrics. */
+  /** Returns the health check and metrics pages, keyed by path. */
   Map<String, Page> all() {
     Map<String, Page> pages = new HashMap<>();
     pages.put("/metrics", metrics);
@@ -63,26 +63,30 @@ public final class StartPages {
     return pages;
   }
 
-  /** Answers every other request with an error after which clients retry. */
+  /** Responds to a request for any other path with an error that clients retry. */
   void notYet(Map<String, List<String>> query, Consumer<Answer> reply) {
     reply.accept(Gateway.error(Status.UNAVAILABLE.withDescription(stage.text)));
   }
 
-  /** With {@code serializable=true}, only this process must be healthy, as in etcd. */
+  /**
+   * Serves /health. As in etcd, {@code serializable=true} only requires this process itself to be
+   * healthy.
+   */
   private void health(Map<String, List<String>> query, Consumer<Answer> reply) {
     boolean alone = query.getOrDefault("serializable", List.of("")).getFirst().equals("true");
     health.answered(alone);
     reply.accept(Health.answer(alone ? "" : stage.text));
   }
 
-  /** Lists no checks, because none runs. */
+  /** Reports that the process is alive. No checks are listed, because none are run. */
   private static void alive(Map<String, List<String>> query, Consumer<Answer> reply) {
     reply.accept(Answer.plain(HttpResponseStatus.OK, "ok\n"));
   }
 
   /**
-   * Reports all checks as failed, even those that the request excludes. None runs, so none is
-   * counted. Otherwise the metrics would show a CORRUPT alarm that nobody raised.
+   * Reports all checks as failed, even those that the request excludes. The checks aren't run, so
+   * they aren't counted either; otherwise the metrics would indicate a CORRUPT alarm that was never
+   * raised.
    */
   private void notReady(List<String> checks, Consumer<Answer> reply) {
     String reason = stage.text;

@@ -9,17 +9,18 @@ import io.netty.util.concurrent.ScheduledFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that takes a stream of messages. The call begins at once. Each JSON object of the body is
- * sent when it is complete and the service has room for it. Until then no more of the body is read.
+ * A call with a stream of request messages. The call starts immediately. Each JSON object in the
+ * body is sent once it is complete and the service is ready for it, and reading of the body is
+ * paused while an object waits to be sent.
  */
 final class StreamExchange extends GatewayExchange {
   /**
-   * How far the body is.
+   * The progress of sending the request body to the service.
    *
    * <pre>
    *         large object             parsed
    * SENDING ────────────► PARSING ───────────► SENDING
-   *    │ the body ended, and all its objects are sent
+   *    │ the body has ended, and all its objects have been sent
    *    ▼
    *  SENT
    * </pre>
@@ -27,14 +28,14 @@ final class StreamExchange extends GatewayExchange {
   private enum State {
     SENDING,
 
-    /** Another thread parses an object. Those behind it wait. */
+    /** Another thread is parsing an object. Later objects wait until it finishes. */
     PARSING,
     SENT
   }
 
   private State state = State.SENDING;
 
-  /** Ends the call if the object that has begun is not completed in time. */
+  /** The timer that fails the call if a partially received object isn't completed in time. */
   private @Nullable ScheduledFuture<?> incomplete;
 
   StreamExchange(
@@ -102,7 +103,7 @@ final class StreamExchange extends GatewayExchange {
     if (incomplete == null && objects.inObject()) {
       incomplete =
           failAfter(
-              gateway.messageTimeMax(), "a message of the request's body was not complete in time");
+              gateway.messageTimeMax(), "timed out waiting for the rest of a message in the request body");
     }
   }
 

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A WebSocket that carries one call of the gateway. Each message of the client is a JSON object for
- * the call, and each message to the client is a line of the answer. The WebSocket closes when the
- * call ends. Runs on the connection's event loop.
+ * A WebSocket that carries one gateway call. Each message from the client is a JSON request object,
+ * and each message to the client is one line of the response. The WebSocket closes when the call
+ * finishes. Runs on the connection's event loop.
  */
 final class WebSocketConnection extends ExchangeConnection {
   private static final Logger log = LoggerFactory.getLogger(WebSocketConnection.class);
@@ -27,7 +27,10 @@ final class WebSocketConnection extends ExchangeConnection {
   private final String path;
   private final HttpHeaders headers;
 
-  /** Calls the method of a path. If there is none, the answer is an error. */
+  /**
+   * Creates a connection that calls the method at a path, or responds with an error if there is no
+   * such method.
+   */
   WebSocketConnection(Gateway gateway, String path, HttpHeaders headers) {
     this.gateway = gateway;
     this.path = path;
@@ -49,7 +52,7 @@ final class WebSocketConnection extends ExchangeConnection {
       abandon();
       close();
     } else if (message instanceof PingWebSocketFrame ping) {
-      // The next frame is read once the answer is sent, so pings cannot pile up here.
+      // The next frame is only read once the pong has been sent, so that pings cannot pile up here.
       var _ =
           context()
               .writeAndFlush(new PongWebSocketFrame(ping.content().retain()))

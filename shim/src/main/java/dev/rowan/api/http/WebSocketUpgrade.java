@@ -15,8 +15,8 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerHandshakerFactory;
 import io.netty.util.concurrent.Future;
 
 /**
- * A request to switch to a WebSocket. When its body, which is empty, has been read, a {@link
- * WebSocketConnection} takes over.
+ * A request to upgrade the connection to a WebSocket. Once its empty body has been read, a {@link
+ * WebSocketConnection} replaces the HTTP handler.
  */
 final class WebSocketUpgrade implements Exchange {
   private static final String BEARER = "Bearer";
@@ -67,7 +67,7 @@ final class WebSocketUpgrade implements Exchange {
         return;
       }
     } catch (WebSocketHandshakeException e) {
-      // Answered below like an unknown version.
+      // A failed handshake gets the same response below as an unsupported version.
     }
     responder.whole(
         Answer.error(HttpResponseStatus.BAD_REQUEST, "Bad Request")
@@ -87,7 +87,10 @@ final class WebSocketUpgrade implements Exchange {
     ctx.pipeline().replace(ctx.handler(), null, new WebSocketConnection(gateway, path, headers));
   }
 
-  /** Reads the token from the list of protocols, because browsers cannot set other headers. */
+  /**
+   * Extracts the token from the Sec-WebSocket-Protocol header, because browsers cannot set other
+   * headers on a WebSocket.
+   */
   private static String token(HttpHeaders headers) {
     String protocols = headers.get(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, "");
     int at = protocols.indexOf(BEARER + ",");

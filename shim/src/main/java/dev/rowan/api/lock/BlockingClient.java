@@ -19,16 +19,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client of KV, Lease and Watch that carries out one call of Lock or Election, with the
- * caller's credentials. Each call has a virtual thread, on which the methods here block.
+ * A client of the KV, Lease and Watch services that executes one Lock or Election call with the
+ * caller's credentials. Each call runs on its own virtual thread, which the methods of this class
+ * block.
  *
- * <p>When the caller cancels, its watches end with an error. Its other requests run to their end,
- * because only a change whose outcome is known can be undone.
+ * <p>When the caller cancels the call, its watches fail with an error. Its other requests run to
+ * completion, because a change can only be undone if its outcome is known.
  */
 final class BlockingClient {
   private static final Logger log = LoggerFactory.getLogger(BlockingClient.class);
 
-  /** Time to live of a lease for a caller that names none. etcd's default. */
+  /**
+   * The TTL of the lease that is granted when the caller doesn't specify a lease. This is etcd's
+   * default.
+   */
   private static final long LEASE_TTL_SECONDS = 60;
 
   private final Channel channel;
@@ -36,7 +40,7 @@ final class BlockingClient {
   private final Context.CancellableContext untilCancelled =
       Context.current().fork().withCancellation();
 
-  /** Released when the caller can take another response, and when it cancels. */
+  /** Released when the caller is ready for another response, and when it cancels the call. */
   private final Semaphore wakeups = new Semaphore(0);
 
   private BlockingClient(Channel channel, StreamObserver<?> reply) {
@@ -44,12 +48,15 @@ final class BlockingClient {
     this.reply = (ServerCallStreamObserver<?>) reply;
   }
 
-  /** Sends the responses of a call and returns, or throws the error to answer. */
+  /**
+   * The body of a call. It either sends the responses and returns, or throws the error to return to
+   * the caller.
+   */
   interface Call {
     void run(BlockingClient client) throws StatusException, InterruptedException;
   }
 
-  /** Starts the thread of a call. */
+  /** Runs a call on a new virtual thread. */
   static void start(Channel channel, StreamObserver<?> reply, Call call) {
     var client = new BlockingClient(channel, reply);
     client.reply.setOnReadyHandler(client.wakeups::release);
@@ -69,12 +76,15 @@ final class BlockingClient {
       String text = e.getStatus().getDescription();
       reply.onError(error(text != null ? text : e.getStatus().getCode().name()));
     } catch (InterruptedException | RuntimeException e) {
-      log.atError().setCause(e).log("a call of Lock or Election failed");
+      log.atError().setCause(e).log("a Lock or Election call failed");
       reply.onError(error("internal error"));
     }
   }
 
-  /** An error of these services. Its code is always Unknown; only the text differs (C-12). */
+  /**
+   * Creates an error for the Lock and Election services. Their status code is always Unknown, and
+   * only the message differs (C-12).
+   */
   static StatusException error(String text) {
     return Status.UNKNOWN.withDescription(text).asException();
   }
@@ -83,7 +93,10 @@ final class BlockingClient {
     return KVGrpc.newBlockingV2Stub(channel);
   }
 
-  /** The lease that the caller names, or a new one if the id is 0. Nobody renews a new one. */
+  /**
+   * Returns the given lease id, or grants a new lease if the id is 0. A lease granted here is not
+   * renewed.
+   */
   long lease(long leaseId) throws StatusException {
     var grant = LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL_SECONDS).build();
     return leaseId != 0 ? leaseId : LeaseGrpc.newBlockingV2Stub(channel).leaseGrant(grant).getID();
@@ -95,7 +108,7 @@ final class BlockingClient {
     }
   }
 
-  /** Waits until the caller can take another response, or cancels. */
+  /** Waits until the caller is ready for another response or cancels the call. */
   void awaitRoom() throws InterruptedException {
     while (!reply.isReady() && !untilCancelled.isCancelled()) {
       wakeups.acquire();
@@ -113,10 +126,13 @@ final class BlockingClient {
     }
   }
 
-  /** A watch with a stream of its own. Events wait in the Watch service until they are read. */
+  /** A watch on a dedicated stream. Its events remain in the Watch service until they are read. */
   record Watch(BlockingClientCall<WatchRequest, WatchResponse> call) implements AutoCloseable {
 
-    /** Waits for events. A response without events means that compaction overtook the watch. */
+    /**
+     * Waits for the next events. A response without events means that the watch was cancelled by a
+     * compaction.
+     */
     WatchResponse next() throws StatusException, InterruptedException {
       WatchResponse response;
       do {
@@ -133,7 +149,7 @@ final class BlockingClient {
 
     @Override
     public void close() {
-      call.cancel("the watch is over", null);
+      call.cancel("the watch is no longer needed", null);
     }
   }
 }

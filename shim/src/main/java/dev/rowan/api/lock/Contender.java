@@ -15,9 +15,10 @@ import io.grpc.Context;
 import io.grpc.StatusException;
 
 /**
- * A caller that wants a lock or an election. Its key stands below the name of the lock, bound to
- * the caller's lease, and the oldest key wins. Each contender waits until the key right before its
- * own is deleted, so that a deletion wakes one contender and not all of them:
+ * A caller that competes for a lock or an election. Its key is prefixed with the lock's name and
+ * attached to the caller's lease, and the oldest key wins. Each contender waits only for the
+ * deletion of the key immediately before its own, so that a deletion wakes one contender rather
+ * than all of them:
  *
  * <pre>
  * name/2a  created at 5   has won
@@ -32,17 +33,19 @@ final class Contender implements AutoCloseable {
 
   Contender(BlockingClient client, ByteString name, long leaseId) {
     this.client = client;
-    // Lower-case hexadecimal with a sign: name/2f, name/-2f.
+    // The lease id is formatted as signed, lower-case hexadecimal, as in name/2f or name/-2f.
     ByteString path = name.concat(ByteString.copyFromUtf8("/" + Long.toString(leaseId, 16)));
     this.key = LeaderKey.newBuilder().setName(name).setKey(path).setLease(leaseId).build();
   }
 
-  /** The key, with its create revision once it exists. */
+  /** Returns this contender's key, which includes the create revision once the key exists. */
   LeaderKey key() {
     return key;
   }
 
-  /** A range of all keys below a name: '0' is the byte after '/'. */
+  /**
+   * Returns a range request for all keys under a name. The range ends at '0', the byte after '/'.
+   */
   static RangeRequest.Builder keys(ByteString name) {
     return RangeRequest.newBuilder()
         .setKey(name.concat(ByteString.copyFromUtf8("/")))
@@ -50,10 +53,10 @@ final class Contender implements AutoCloseable {
   }
 
   /**
-   * Creates the key. If the lease has one already, the caller takes that over, and the first
-   * response holds it.
+   * Creates this contender's key. If a key for this lease already exists, the contender reuses it,
+   * and the first response of the transaction contains that key.
    *
-   * @param more read in the same transaction
+   * @param more additional reads to run in the same transaction
    */
   TxnResponse enter(ByteString value, RequestOp... more) throws StatusException {
     var old = RangeRequest.newBuilder().setKey(key.getKey());
@@ -72,9 +75,9 @@ final class Contender implements AutoCloseable {
   }
 
   /**
-   * Waits until no older key is left. A serializable read will do: this instance has the
-   * contender's key, so it has had all older ones, and the watch reports those that were deleted
-   * since.
+   * Waits until no older key remains. A serializable read is sufficient: this instance has seen the
+   * contender's key, so it has also seen all older keys, and the watch reports any that have since
+   * been deleted.
    */
   void awaitTurn() throws StatusException, InterruptedException {
     var before =
@@ -102,15 +105,18 @@ final class Contender implements AutoCloseable {
     }
   }
 
-  /** Leaves the key to the caller, unless that has cancelled. */
+  /**
+   * Marks this contender as the winner, so that its key is kept. Fails if the caller has cancelled
+   * the call.
+   */
   void win() throws StatusException {
     client.requireCaller();
     won = true;
   }
 
   /**
-   * Deletes the key unless it has won. The server does it in its own name, since the caller's token
-   * may have expired in the meantime.
+   * Deletes the key unless this contender has won. The deletion uses the server's credentials,
+   * because the caller's token may have expired in the meantime.
    */
   @Override
   public void close() {
@@ -118,12 +124,12 @@ final class Contender implements AutoCloseable {
       try {
         var _ = Credentials.ofServer(Context.current()).call(() -> delete(client, key));
       } catch (Exception e) {
-        // The key ends with its lease.
+        // The failure is ignored because the key is deleted anyway when its lease expires.
       }
     }
   }
 
-  /** Deletes a key if it is still the one that was created at that revision. */
+  /** Deletes a key if its create revision still matches the one in {@code key}. */
   static TxnResponse delete(BlockingClient client, LeaderKey key) throws StatusException {
     var delete = DeleteRangeRequest.newBuilder().setKey(key.getKey());
     var op = RequestOp.newBuilder().setRequestDeleteRange(delete).build();
@@ -135,7 +141,10 @@ final class Contender implements AutoCloseable {
     return RequestOp.newBuilder().setRequestPut(put).build();
   }
 
-  /** Does something if a key was created at its revision; at revision 0, if there is none. */
+  /**
+   * Builds a transaction that runs an operation only if the key's create revision matches the one
+   * in {@code key}. Revision 0 means that the key must not exist.
+   */
   static TxnRequest.Builder ifCreated(LeaderKey key, RequestOp then) {
     var created =
         Compare.newBuilder()

@@ -21,13 +21,13 @@ import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 
 /**
- * The Election service (EL-1, EL-2): the oldest key below an election's name is the leader's, and
- * the key's value is what the leader proclaims.
+ * The Election service (EL-1, EL-2). The oldest key under an election's name belongs to the leader,
+ * and its value is the value that the leader has proclaimed.
  */
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final Channel channel;
 
-  /** Makes the service over a channel to KV, Lease and Watch. */
+  /** Creates the service on top of a channel to the KV, Lease and Watch services. */
   public ElectionService(Channel channel) {
     this.channel = channel;
   }
@@ -91,8 +91,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   }
 
   /**
-   * The leader of a request, with a new lease if it names none. Resigning has no use for a lease,
-   * but etcd grants one there too, and clients see it.
+   * Returns the leader key of a request, with a newly granted lease if it doesn't specify one.
+   * Resigning doesn't need a lease, but etcd grants one in that case too, and clients can observe
+   * it.
    */
   private static LeaderKey withLease(BlockingClient client, boolean given, LeaderKey leader)
       throws StatusException {
@@ -141,12 +142,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
               follow(client, leader, reply);
             }
           } catch (StatusException e) {
-            // As in etcd, the stream ends without an error.
+            // As in etcd, the stream is closed without an error.
           }
         });
   }
 
-  /** The leader, or the first candidate to come. */
+  /** Returns the current leader or, if there is none, waits for the first candidate. */
   private static LeaderResponse awaitLeader(BlockingClient client, ByteString name)
       throws StatusException, InterruptedException {
     while (true) {
@@ -171,7 +172,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
   }
 
-  /** Sends what a leader proclaims, until its key is deleted or compaction overtakes the watch. */
+  /**
+   * Sends each value that a leader proclaims, until its key is deleted or a compaction cancels the
+   * watch.
+   */
   private static void follow(
       BlockingClient client, LeaderResponse leader, StreamObserver<LeaderResponse> reply)
       throws StatusException, InterruptedException {

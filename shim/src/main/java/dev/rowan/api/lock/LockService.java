@@ -13,11 +13,13 @@ import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 
-/** The Lock service (LK-1, LK-2): the oldest key below a lock's name holds the lock. */
+/**
+ * The Lock service (LK-1, LK-2). The owner of the oldest key under a lock's name holds the lock.
+ */
 public final class LockService extends LockGrpc.LockImplBase {
   private final Channel channel;
 
-  /** Makes the service over a channel to KV, Lease and Watch. */
+  /** Creates the service on top of a channel to the KV, Lease and Watch services. */
   public LockService(Channel channel) {
     this.channel = channel;
   }
@@ -31,7 +33,8 @@ public final class LockService extends LockGrpc.LockImplBase {
       throws StatusException, InterruptedException {
     ByteString name = request.getName();
     try (var contender = new Contender(client, name, client.lease(request.getLease()))) {
-      // Counted in the same transaction, so that a free lock takes one request.
+      // The contenders are counted in the same transaction, so that acquiring a free lock takes
+      // only one request.
       var count = RequestOp.newBuilder().setRequestRange(Contender.keys(name).setCountOnly(true));
       var entry = contender.enter(ByteString.EMPTY, count.build());
       ByteString key = contender.key().getKey();

@@ -1,4 +1,7 @@
-/** The Lock and Election services: blocking clients of KV, Lease and Watch within the server. */
+/**
+ * The Lock and Election services, which are implemented as blocking in-process clients of the KV,
+ * Lease and Watch services.
+ */
 @NullMarked
 package dev.rowan.api.lock;
 

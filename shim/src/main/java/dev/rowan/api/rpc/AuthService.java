@@ -55,8 +55,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Auth service. Every call except logins is a command. Passwords are hashed and checked on
- * their own threads; commands hold hashes only.
+ * The Auth service. Every call except a login is submitted to the store as a command. Passwords are
+ * hashed and checked on dedicated threads, so commands only contain hashes.
  */
 public final class AuthService extends AuthGrpc.AuthImplBase {
   private static final Logger log = LoggerFactory.getLogger(AuthService.class);
@@ -66,9 +66,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private final Passwords passwords;
 
   /**
-   * Makes the service.
+   * Creates the service.
    *
-   * @param jwt signs tokens; null where tokens are simple
+   * @param jwt the key that signs tokens, or null if simple tokens are used
    */
   public AuthService(Store store, @Nullable JwtKey jwt, Passwords passwords) {
 
@@ -92,7 +92,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             } catch (EtcdException rejection) {
               reply.onError(rejection);
             } catch (RuntimeException e) {
-              log.atError().setCause(e).log("a password could not be hashed or checked");
+              log.atError().setCause(e).log("failed to hash or check a password");
               reply.onError(EtcdError.INTERNAL.exception());
             }
           });
@@ -116,7 +116,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     submit(new AuthCommand.Status(request), reply);
   }
 
-  /** Over a shared log, the user may have been added elsewhere a moment ago. */
+  /**
+   * Logs a user in (A-8). It first waits for this instance to catch up, because with a shared log
+   * another instance may have just added the user.
+   */
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
@@ -124,7 +127,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         LinearizableRead.of(() -> onHashing(reply, () -> login(request, reply)), reply::onError));
   }
 
-  /** On a hashing thread. An unknown user takes as long as a wrong password. */
+  /**
+   * Checks the password and submits the login, on a hashing thread. Rejecting an unknown user takes
+   * as long as rejecting a wrong password.
+   */
   private void login(AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
     User user = store.authenticator().user(request.getName());
     if (user == null) {
@@ -144,7 +150,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         Replies.of(loggedIn -> issue(loggedIn, request, reply), reply::onError));
   }
 
-  /** Answers a login; a JWT is signed on a hashing thread. */
+  /** Responds to a login with a token. A JWT is signed on a hashing thread. */
   private void issue(
       AuthCommand.LoggedIn loggedIn,
       AuthenticateRequest request,
@@ -197,7 +203,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     submit(new AuthCommand.UserDelete(request), reply);
   }
 
-  /** without a password, the hash that the client sends is taken as it is. */
+  /**
+   * Changes a password (A-3). If the request contains no password, the hash that the client sent is
+   * stored unchanged.
+   */
   @Override
   public void userChangePassword(
       AuthUserChangePasswordRequest request, StreamObserver<AuthUserChangePasswordResponse> reply) {

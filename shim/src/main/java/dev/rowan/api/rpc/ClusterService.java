@@ -25,9 +25,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The Cluster service over a shared database. Its members are the running instances. An instance
- * joins by starting and leaves by stopping, and has no peers, so the calls that change members are
- * rejected as etcd rejects impossible changes.
+ * The Cluster service for a shared database, where the members are the running instances. An
+ * instance joins when it starts, leaves when it stops, and has no peers. Calls that change the
+ * membership are therefore rejected, in the same way as etcd rejects impossible changes.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Store store;
@@ -38,8 +38,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /**
    * Creates the service.
    *
-   * @param peerUrls what a server that shares its database with no other lists as its peer URLs, so
-   *     that clients find what etcd lists
+   * @param peerUrls the peer URLs to list if this server doesn't share its database, so that
+   *     clients see the same member list as with etcd
    */
   public ClusterService(
       Store store, InstanceCluster instances, Readers readers, List<String> peerUrls) {
@@ -50,8 +50,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   /**
-   * CL-1, CL-2. A linearizable list asks the database, because this instance may not know yet that
-   * another one has started.
+   * Lists the members (CL-1, CL-2). A linearizable request queries the database, because this
+   * instance may not yet know that another instance has started.
    */
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
@@ -62,7 +62,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
   }
 
-  /** The header is without a revision, as etcd's (C-5). */
+  /** Sends the member list. As in etcd, the response header has no revision (C-5). */
   private void list(List<InstanceRow> living, StreamObserver<MemberListResponse> reply) {
     MemberListResponse.Builder response =
         MemberListResponse.newBuilder().setHeader(store.identity().header(0));
@@ -72,8 +72,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   /**
-   * Sorted by unsigned id. Two instances with the same name and URLs are one member to their
-   * clients.
+   * Returns the members, sorted by unsigned id. Two instances with the same name and URLs appear to
+   * clients as one member.
    */
   private SortedMap<Long, Member> members(List<InstanceRow> living) {
     SortedMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
@@ -90,28 +90,28 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     return members;
   }
 
-  /** CL-3. No member is ever added. */
+  /** Always fails, because members can't be added through the API (CL-3). */
   @Override
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> reply) {
     boolean valid = PeerUrls.valid(request.getPeerURLsList());
     reply.onError((valid ? EtcdError.NO_PEERS : EtcdError.BAD_MEMBER_URLS).exception());
   }
 
-  /** CL-4. A running instance can't be removed. */
+  /** Always fails, because a running instance can't be removed (CL-4). */
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> reply) {
     reply.onError(rejection(request.getID(), EtcdError.TOO_FEW_MEMBERS));
   }
 
-  /** CL-5. There are no peer URLs to change. */
+  /** Always fails, because there are no peer URLs to change (CL-5). */
   @Override
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> reply) {
     reply.onError(rejection(request.getID(), EtcdError.NO_PEERS));
   }
 
-  /** CL-6. No instance is a learner. */
+  /** Always fails, because an instance is never a learner (CL-6). */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> reply) {

@@ -38,15 +38,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The History service, which etcd doesn't have. Reads are linearizable, and need the permissions of
- * a Range over the same keys. Their threads are their own, so that they don't hold up the others.
+ * The History service, which etcd doesn't have. Its reads are linearizable and require the same
+ * permissions as a Range over the same keys. They run on dedicated threads, so that they don't
+ * delay other reads.
  */
 public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   private static final Logger log = LoggerFactory.getLogger(HistoryService.class);
 
   /**
-   * A read may take this many request timeouts. A person waits for it, and the first one loads
-   * jOOQ, which takes seconds on a busy machine.
+   * The timeout for a history read, as a multiple of the request timeout. It is longer because
+   * these reads are interactive, and because the first read loads jOOQ, which takes seconds on a
+   * busy host.
    */
   private static final int PATIENCE = 4;
 
@@ -97,7 +99,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         reply);
   }
 
-  /** Needs no permission for keys: the header of every response has the revision. */
+  /** Requires no key permissions, because every response header already reveals the revision. */
   @Override
   public void activity(
       HistoryActivityRequest request, StreamObserver<HistoryActivityResponse> reply) {
@@ -129,7 +131,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         reply);
   }
 
-  /** Lists what the caller may read. */
+  /** Lists the resources that the caller is permitted to read. */
   @Override
   public void resources(
       HistoryResourcesRequest request, StreamObserver<HistoryResourcesResponse> reply) {
@@ -159,7 +161,10 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     return store.identity().header(store.view().revision());
   }
 
-  /** What a caller needs permission for: the keys before the filter. */
+  /**
+   * The parts of a request that are relevant to authorization. The caller needs permission for the
+   * whole key range, before the filter is applied.
+   */
   private record Asked(ByteString key, ByteString rangeEnd, KeyFilter filter, boolean secrets) {}
 
   private interface Answer<R> {
@@ -173,7 +178,8 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         permit ->
             readers.run(
                 timed -> {
-                  // A read may take a second. Those that nobody waits for would delay the others.
+                  // Cancelled calls are skipped, because a read may take a second and would delay
+                  // the other reads.
                   if (call.isCancelled()) {
                     throw Status.CANCELLED.asRuntimeException();
                   }
@@ -185,7 +191,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         reply);
   }
 
-  /** Reads once this instance is current and the caller may read. */
+  /** Runs a read once this instance has caught up and the caller has been authorized. */
   private void whenPermitted(Asked asked, Consumer<ReadPermit> read, StreamObserver<?> reply) {
     if (asked.key.isEmpty()) {
       reply.onError(EtcdError.EMPTY_KEY.exception());
@@ -195,7 +201,10 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     whenCurrent(() -> read.accept(permit(asked, credentials)), reply);
   }
 
-  /** Runs a read once this instance is current, and answers its rejection. */
+  /**
+   * Runs a read once this instance has caught up. If the read is rejected, the error is returned to
+   * the client.
+   */
   private void whenCurrent(Runnable read, StreamObserver<?> reply) {
     store.whenCurrent(LinearizableRead.answering(reply, read));
   }

@@ -20,11 +20,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The Lease service: every call is a command, so leases are read and changed in one order. */
+/**
+ * The Lease service. Every call is submitted as a command, so all lease reads and changes are
+ * applied in a single order.
+ */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /**
-   * Renewals of one stream that are in progress at most. With a round trip of 40 ms to the store's
-   * owner or database, that is 6,400 a second.
+   * The maximum number of in-flight renewals per stream. With a 40 ms round trip to the store's
+   * owner or database, this allows 6,400 renewals per second.
    */
   private static final int RENEWALS_MAX = 256;
 
@@ -44,7 +47,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     store.leaseRevoke(request, Credentials.current(), reply);
   }
 
-  /** Renews several leases at a time, and answers in the order of the requests (L-4). */
+  /** Renews leases concurrently, but responds in the order of the requests (L-4). */
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> reply) {
@@ -59,10 +62,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
-    /** Identifies this stream to a follower, which relays its renewals on streams of their own. */
+    /**
+     * Identifies this stream to a mirror, which relays each client stream's renewals on separate
+     * upstream streams.
+     */
     private final Context.CancellableContext session = Context.current().withCancellation();
 
-    /** Completes once every request so far is answered. Used by the call's thread. */
+    /**
+     * Completes once all requests received so far have been responded to. Only accessed by the
+     * call's thread.
+     */
     private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
 
     KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
@@ -77,7 +86,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
               request,
               Credentials.current(),
               Replies.of(renewed::complete, renewed::completeExceptionally)));
-      // After a failure, the later stages don't run.
+      // If a renewal fails, the later stages of the chain don't run, so no further responses are
+      // sent.
       answered = answered.thenCompose(_ -> renewed.whenComplete(this::answer).thenRun(() -> {}));
     }
 
@@ -93,7 +103,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public void onError(Throwable t) {
-      // The client has gone. Nobody gets the answers to the renewals that are in progress.
+      // The client has disconnected, so the responses to in-flight renewals can't be delivered.
       session.close();
     }
 

@@ -29,7 +29,10 @@ import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import io.grpc.stub.StreamObserver;
 
-/** The Maintenance service. Alarms and downgrades are commands, so they are ordered with writes. */
+/**
+ * The Maintenance service. Alarms and downgrades are submitted as commands, so they are ordered
+ * with respect to writes.
+ */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private final Store store;
 
@@ -46,7 +49,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     Replies.answer(reply, store.status());
   }
 
-  /** M-2. An etcd process ends when it gets an unknown action. */
+  /**
+   * Lists or changes alarms (M-2). An unknown action is rejected, whereas it makes an etcd process
+   * exit.
+   */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> reply) {
     if (request.getAction() == AlarmAction.UNRECOGNIZED) {
@@ -71,7 +77,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     store.hashKv(request, reply);
   }
 
-  /** M-7. The answer has no header. */
+  /** Transfers leadership to another member (M-7). The response has no header. */
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> reply) {
     var _ =
@@ -87,7 +93,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             });
   }
 
-  /** M-8. */
+  /** Validates, enables or cancels a downgrade (M-8). */
   @Override
   public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> reply) {
     try {

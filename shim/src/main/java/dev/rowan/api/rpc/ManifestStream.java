@@ -11,11 +11,12 @@ import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Manifests call. It collects the objects, and then sends their documents as the client has
- * room for them.
+ * One Manifests call. It collects the objects, and then sends their documents as fast as the client
+ * can receive them.
  *
- * <p>A reader's thread does one piece at a time, such as a page of objects. Between the pieces of a
- * long call, other reads get their turn. Any thread may call {@link #resume} and {@link #cancel}.
+ * <p>The work runs on a reader thread in small steps, such as reading one page of objects, so that
+ * other reads can run between the steps of a long call. Any thread may call {@link #resume} and
+ * {@link #cancel}.
  */
 final class ManifestStream {
   private final Readers readers;
@@ -23,7 +24,7 @@ final class ManifestStream {
 
   private @Nullable ReadPermit permit;
 
-  /** Holds memory until the end of the call. */
+  /** The collected objects, whose memory stays reserved until the call finishes. */
   private @Nullable HistoryManifests objects;
 
   private @Nullable ManifestFile documents;
@@ -35,7 +36,7 @@ final class ManifestStream {
     this.call = call;
   }
 
-  /** Begins, once the read is linearizable and permitted. */
+  /** Starts the call. The instance must already have caught up, and the read must be authorized. */
   void start(ReadPermit granted, HistoryManifests wanted) {
     synchronized (this) {
       permit = granted;
@@ -44,7 +45,7 @@ final class ManifestStream {
     resume();
   }
 
-  /** Continues when the client has room, unless that is in progress. */
+  /** Resumes the call if the client is ready for more data and no step is already running. */
   void resume() {
     synchronized (this) {
       if (permit == null || running || done || !call.isReady()) {
@@ -55,7 +56,10 @@ final class ManifestStream {
     runPiece();
   }
 
-  /** Ends the call after its client has left. A piece that runs meanwhile notices by itself. */
+  /**
+   * Terminates the call after the client has cancelled it. If a step is running, that step detects
+   * the cancellation itself.
+   */
   void cancel() {
     synchronized (this) {
       if (running) {
@@ -108,7 +112,8 @@ final class ManifestStream {
   }
 
   /**
-   * Whether another piece follows now. If not, {@link #resume} or {@link #cancel} does the rest.
+   * Returns whether the next step should run immediately. If not, a later {@link #resume} or {@link
+   * #cancel} continues or terminates the call.
    */
   private synchronized boolean hasNextPiece() {
     running = !done && (call.isReady() || call.isCancelled());

@@ -8,11 +8,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 
-/** The Watch service. Its responses are {@link WatchFrame}s, which are encoded already. */
+/** The Watch service. Its responses are pre-encoded {@link WatchFrame}s. */
 public final class WatchService {
   private WatchService() {}
 
-  /** Makes the service from the method that opens its streams. */
+  /** Creates the service definition from the method that opens a watch stream. */
   public static ServerServiceDefinition of(
       ServerCalls.BidiStreamingMethod<WatchRequest, WatchFrame> watch) {
     MethodDescriptor<WatchRequest, WatchResponse> generated = WatchGrpc.getWatchMethod();

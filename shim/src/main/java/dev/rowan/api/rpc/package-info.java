@@ -1,6 +1,6 @@
 /**
- * etcd's services except Watch, Lock and Election: one class each, with the checks of their
- * requests.
+ * The implementations of etcd's services other than Watch, Lock and Election. Each service has one
+ * class, which also validates its requests.
  */
 @NullMarked
 package dev.rowan.api.rpc;

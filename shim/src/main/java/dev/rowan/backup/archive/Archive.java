@@ -26,20 +26,22 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of a backup in a bucket. It ignores objects with other names. Any thread; all methods
- * block.
+ * The objects that make up a backup in a bucket. Objects with names other than those below are
+ * ignored. Thread-safe; all methods block.
  *
  * <pre>
- * alive                                           the writer's sign of life
- * pulses/000042/…                                 the same, if alive can't be replaced
- * claims/000042                                   who writes generation 42
- * 000042-ID/snapshot                              etcd's format
- * 000042-ID/ready                                 written after the snapshot
+ * alive                                           the writer's heartbeat
+ * pulses/000042/…                                 heartbeats, if alive can't be overwritten
+ * claims/000042                                   identifies the writer of generation 42
+ * 000042-ID/snapshot                              a snapshot in etcd's format
+ * 000042-ID/ready                                 written once the snapshot is complete
  * 000042-ID/00000001-1207-20261218T031000.000Z    segment 1, up to revision 1207 at this time
  * </pre>
  */
 public final class Archive implements AutoCloseable {
-  /** The version of the format that this Rowan writes, and the newest that it reads. */
+  /**
+   * The format version that this build writes, which is also the latest version that it can read.
+   */
   public static final int VERSION = 1;
 
   private static final String CLAIMS = "claims/";
@@ -67,7 +69,7 @@ public final class Archive implements AutoCloseable {
     return keys;
   }
 
-  /** The numbers of all claims, in ascending order. */
+  /** Returns the numbers of all claims, in ascending order. */
   public List<Long> claims() throws BucketException {
     return bucket.list(CLAIMS).stream()
         .filter(entry -> entry.name().matches("[0-9]{6,18}"))
@@ -76,7 +78,7 @@ public final class Archive implements AutoCloseable {
         .toList();
   }
 
-  /** Reads a claim; null if it is missing or damaged. */
+  /** Reads a claim. Returns null if it is missing or damaged. */
   public @Nullable Claim claim(long number) throws BucketException {
     Claim.Builder claim = Claim.newBuilder();
     boolean whole =
@@ -85,7 +87,10 @@ public final class Archive implements AutoCloseable {
     return whole ? claim.build() : null;
   }
 
-  /** As {@link #claim}, but also null if the bucket refuses the object. */
+  /**
+   * Reads a claim like {@link #claim}, but also returns null if the bucket fails to return the
+   * object.
+   */
   public @Nullable Claim claimIfReadable(long number) {
     try {
       return claim(number);
@@ -94,31 +99,32 @@ public final class Archive implements AutoCloseable {
     }
   }
 
-  /** Claims the number of a generation. Returns false if another writer has it. */
+  /** Claims a generation number. Returns false if another writer has already claimed it. */
   public boolean put(Claim claim) throws IOException {
     long number = Generation.number(claim.getGeneration());
     bucket.putIfAbsent(claimName(number), json(claim));
     return claim.equals(claim(number));
   }
 
-  /** Makes a generation restorable, once its snapshot is stored. */
+  /** Marks a generation as restorable. Its snapshot must already be stored. */
   public void put(String generation, Ready ready) throws IOException {
     put(generation + "/" + READY, json(ready));
   }
 
-  /** Stores an object, and reads it back. */
+  /** Stores an object, and verifies it by reading it back. */
   public void put(String name, ByteSource content) throws IOException {
     try {
       bucket.put(name, content);
     } catch (BucketException e) {
-      // An earlier attempt may have stored it in a bucket that forbids overwriting.
+      // If the bucket forbids overwriting, the upload may have failed because an earlier attempt
+      // already stored the object.
       if (e.isTemporary() || !isStoredAlready(name, content)) {
         throw e;
       }
       return;
     }
     if (!isStored(name, content)) {
-      throw new BucketException(url + " does not return what was written to " + name, null);
+      throw new BucketException(url + " returned different content from what was written to " + name, null);
     }
   }
 
@@ -126,7 +132,7 @@ public final class Archive implements AutoCloseable {
     try {
       return isStored(name, content);
     } catch (IOException e) {
-      return false; // the upload's own error says more
+      return false; // The upload's own error is more informative.
     }
   }
 
@@ -137,7 +143,10 @@ public final class Archive implements AutoCloseable {
     }
   }
 
-  /** Notes that only expired leases have changed a generation's store, up to a revision. */
+  /**
+   * Records that, up to the revision of a point, the only changes to the generation's store were
+   * lease expirations.
+   */
   public void markExpiredOnly(Point point) throws IOException {
     put(point.generation().name() + "/" + EXPIRED + point.revision(), ByteSource.empty());
   }
@@ -161,7 +170,7 @@ public final class Archive implements AutoCloseable {
     }
   }
 
-  /** The writer's last sign of life; null if it is missing or damaged. */
+  /** Returns the writer's latest heartbeat, or null if it is missing or damaged. */
   public @Nullable Pulse pulse() throws BucketException {
     var numbered = new NumberedPulses(bucket);
     List<Long> claims = numbered.exist() ? claims() : List.of();
@@ -172,7 +181,10 @@ public final class Archive implements AutoCloseable {
         : null;
   }
 
-  /** As {@link #pulse}, but also null if the bucket refuses the object. */
+  /**
+   * Reads the heartbeat like {@link #pulse}, but also returns null if the bucket fails to return
+   * the object.
+   */
   public @Nullable Pulse pulseIfReadable() {
     try {
       return pulse();
@@ -185,13 +197,16 @@ public final class Archive implements AutoCloseable {
     bucket.put(PULSE, json(pulse));
   }
 
-  /** Stores a pulse under a new name. The last two stay, so that a reader finds what it listed. */
+  /**
+   * Stores a heartbeat under a new name. The last two heartbeats are retained, so that a reader can
+   * still fetch the one that it has just listed.
+   */
   public void putNumbered(Pulse pulse, long claim) throws IOException {
     bucket.put(NumberedPulses.name(claim, pulse.getBeat()), json(pulse));
     try {
       bucket.delete(NumberedPulses.name(claim, Math.max(0, pulse.getBeat() - 2)));
     } catch (BucketException e) {
-      // It is deleted with its claim.
+      // The failure is ignored because the old heartbeat will be deleted together with its claim.
     }
   }
 
@@ -204,7 +219,7 @@ public final class Archive implements AutoCloseable {
     return CLAIMS + String.format(Locale.ROOT, "%06d", number);
   }
 
-  /** All generations, also unfinished ones, oldest first. */
+  /** Returns all generations, including unfinished ones, oldest first. */
   public List<Generation> generations() throws BucketException {
     List<Generation> generations = new ArrayList<>();
     for (Bucket.Entry entry : bucket.list("")) {
@@ -219,7 +234,10 @@ public final class Archive implements AutoCloseable {
     return generations;
   }
 
-  /** Reads the object {@code ready} of a generation. A failure concerns only that generation. */
+  /**
+   * Reads a generation's {@code ready} object. A failure is recorded in the result rather than
+   * thrown, so that it only affects that generation.
+   */
   public Generation generation(String name) {
     String text;
     try {
@@ -231,7 +249,8 @@ public final class Archive implements AutoCloseable {
     boolean parsed = parse(text, ready);
     if (ready.getVersion() > VERSION) {
       String newer =
-          "generation %s in %s has format %d, written by a newer Rowan; this one knows formats up to %d"
+          ("generation %s in %s has format %d, written by a newer Rowan; this version "
+              + "supports formats up to %d")
               .formatted(name, url, ready.getVersion(), VERSION);
       return new Generation(name, true, null, new ArchiveException(newer));
     }
@@ -240,8 +259,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * The points of a generation in their order, even if some between them are missing. Empty if its
-   * writer stopped during the snapshot.
+   * Returns the points of a generation in order, even if there are gaps between them. The list is
+   * empty if the writer stopped before finishing the snapshot.
    */
   public List<Point> points(Generation generation) throws BucketException {
     List<Point> points = new ArrayList<>();
@@ -264,14 +283,15 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Finds the newest point, which may be damaged; null if no snapshot was ever finished.
+   * Finds the latest point, which may be damaged. Returns null if no snapshot was ever finished.
    *
-   * @param generations from {@link #generations}
+   * @param generations the result of {@link #generations}
    */
   public @Nullable Point newest(List<Generation> generations) throws BucketException {
     Point newest = null;
     for (Generation generation : generations.reversed()) {
-      // A writer adds to its old generation until a new one has taken over, which may fail often.
+      // All of the last writer's generations are searched, because a writer keeps appending to its
+      // old generation until a new one replaces it, and that may fail repeatedly.
       if (newest != null && generation.writer() != newest.generation().writer()) {
         break;
       }
@@ -283,7 +303,10 @@ public final class Archive implements AutoCloseable {
     return newest;
   }
 
-  /** Says what the writer has archived after the newest point that is left; empty for nothing. */
+  /**
+   * Returns a warning if the writer archived or started anything after the latest remaining point,
+   * and otherwise an empty string.
+   */
   public String unfinished() throws BucketException {
     List<Long> claims = claims();
     List<Generation> generations = generations();
@@ -292,9 +315,10 @@ public final class Archive implements AutoCloseable {
         && generations.stream().noneMatch(each -> each.complete() && each.number() >= last)) {
       return "generation "
           + last
-          + " was begun later and has no backup: it is unfinished, or was deleted\n";
+          + " was started later but contains no backup: it is unfinished or was deleted\n";
     }
-    // In this order, the listing has every object that the pulse names.
+    // The heartbeat is read before the listing, so that the object it names was uploaded in time to
+    // be listed.
     Pulse pulse = pulseIfReadable();
     String archived = pulse == null ? "" : pulse.getNewest();
     int slash = archived.indexOf('/') + 1;
@@ -302,10 +326,13 @@ public final class Archive implements AutoCloseable {
         slash == 0
             || bucket.list(archived.substring(0, slash)).stream()
                 .anyMatch(entry -> entry.name().equals(archived.substring(slash)));
-    return there ? "" : archived + " was archived, and is missing\n";
+    return there ? "" : archived + " was archived but is now missing\n";
   }
 
-  /** Deletes a generation. If that fails halfway, it has neither a claim nor {@code ready}. */
+  /**
+   * Deletes a generation. Its claim and {@code ready} object are deleted first, so a partially
+   * deleted generation has neither.
+   */
   public void delete(Generation generation) throws BucketException {
     Claim claim = claimIfReadable(generation.number());
     if (claim == null || claim.getGeneration().equals(generation.name())) {
@@ -321,20 +348,22 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Compresses and encrypts an object.
+   * Returns a stream that compresses and encrypts an object.
    *
-   * @param number as in {@link Point}
+   * @param number the segment number, as in {@link Point}
    */
   public OutputStream encode(String generation, int number, OutputStream out) throws IOException {
     return new QuickGzip(keys.encrypt(place(generation, number), out));
   }
 
-  /** The text that ties an object's encryption to its place. */
+  /**
+   * Returns the associated data that binds an object's encryption to its position in the archive.
+   */
   private static String place(String generation, int number) {
     return generation + "/" + number;
   }
 
-  /** Takes the content of an object. */
+  /** Consumes the decoded content of an object. */
   interface Reader<T> {
     T read(InputStream content) throws IOException;
   }
@@ -347,9 +376,9 @@ public final class Archive implements AutoCloseable {
   /**
    * Decrypts and decompresses an object, and verifies its checksum.
    *
-   * @param stored its bytes, which are closed; null if it is missing
-   * @throws ArchiveException if it is missing or damaged
-   * @throws BucketException if the download broke off
+   * @param stored the stored bytes, or null if the object is missing; this method closes the stream
+   * @throws ArchiveException if the object is missing or damaged
+   * @throws BucketException if the download was interrupted
    */
   <T> T read(Point point, @Nullable InputStream stored, Reader<T> reader) throws IOException {
     if (stored == null) {
@@ -381,17 +410,20 @@ public final class Archive implements AutoCloseable {
     return Objects.requireNonNull(generation.ready()).getKey();
   }
 
-  /** The same archive with the keys that a restore would find in the key file now. */
+  /**
+   * Returns the same archive with the key file reloaded, so that it has the keys that a restore
+   * would use.
+   */
   public Archive withKeysOnDisk() throws IOException {
     return new Archive(bucket, keys.readAgain(), url);
   }
 
-  /** Whether the key file opens a generation that is ready. */
+  /** Returns whether the key file contains the key for a generation, which must be ready. */
   public boolean hasKey(Generation generation) {
     return keys.has(keyOf(generation));
   }
 
-  /** Rejects a generation whose key is not in the key file. */
+  /** Throws an exception if a generation's key is not in the key file. */
   public void checkKey(Generation generation) throws ArchiveException {
     if (!hasKey(generation)) {
       throw new ArchiveException(
@@ -400,8 +432,8 @@ public final class Archive implements AutoCloseable {
                   generation.name(),
                   keyOf(generation),
                   keys.current().isEmpty()
-                      ? "name its file in --backup-key-file"
-                      : "add that key to the file of --backup-key-file"));
+                      ? "specify the key's file with --backup-key-file"
+                      : "add that key to the file given in --backup-key-file"));
     }
   }
 
@@ -437,22 +469,26 @@ public final class Archive implements AutoCloseable {
     bucket.close();
   }
 
-  /** The URL. */
+  /** Returns the archive's URL. */
   @Override
   public String toString() {
     return url;
   }
 
   /**
-   * Writes gzip at its fastest level. Encrypted and compressed values don't shrink, and take the
-   * most time. So after a sample that hardly shrank, it stores some megabytes as they are.
+   * Writes gzip at the fastest compression level. Values that are already encrypted or compressed
+   * don't shrink, yet take the longest to compress. So whenever a sample barely shrinks, the next
+   * few megabytes are stored uncompressed.
    */
   private static final class QuickGzip extends GZIPOutputStream {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final long SAMPLE_BYTES = 256L << 10;
     private static final long STORED_BYTES = 8L << 20;
 
-    /** Size after compression, in percent, above which compression isn't worth its time. */
+    /**
+     * The compressed size, as a percentage of the original, above which compression isn't worth the
+     * time.
+     */
     private static final int USELESS_PERCENT = 85;
 
     private boolean storing;
@@ -479,8 +515,9 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * A stream that remembers whether it failed. Libraries wrap the exceptions of their source, so
-   * the exception alone doesn't tell a broken download from a damaged object. Not thread safe.
+   * A stream that records whether it has failed. Libraries wrap the exceptions of the stream they
+   * read from, so the exception alone doesn't distinguish an interrupted download from a damaged
+   * object. Not thread-safe.
    */
   private static final class WatchedStream extends InputStream {
     private final Source source;
@@ -489,7 +526,7 @@ public final class Archive implements AutoCloseable {
 
     private boolean failed;
 
-    /** Opens the stream at the first read. */
+    /** Opens the underlying stream on the first read. */
     interface Source {
       InputStream open() throws IOException;
     }
@@ -518,7 +555,7 @@ public final class Archive implements AutoCloseable {
         return read == 0 && length > 0 ? -1 : read;
       } catch (IOException | RuntimeException e) {
         failed = true;
-        throw new IOException(Objects.requireNonNullElse(e.getMessage(), "it ends too early"), e);
+        throw new IOException(Objects.requireNonNullElse(e.getMessage(), "unexpected end of data"), e);
       }
     }
 

@@ -2,14 +2,17 @@ package dev.rowan.backup.archive;
 
 import dev.rowan.backup.bucket.BucketConfig;
 
-/** The location of an archive, and its keys. Its text is its URL. */
+/** The location of an archive, and its encryption keys. The string form is the archive's URL. */
 public record ArchiveConfig(BucketConfig bucket, ArchiveKeys keys) {
   /** Opens the archive without contacting its bucket. */
   public Archive open() {
     return new Archive(bucket.open(), keys, toString());
   }
 
-  /** Opens the archive for a command, whose calls outlast throttling. */
+  /**
+   * Opens the archive for a command-line tool, which waits and retries when its requests are
+   * throttled.
+   */
   Archive openForCommand() {
     Archive archive = open();
     archive.bucket().outlastThrottling();

@@ -8,14 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest part of an archive, which a store must have to continue it.
+ * The latest state of an archive. A store must contain this state in order to continue writing to
+ * the archive.
  *
- * @param claimed the number of the newest claim; 0 for none
- * @param generations oldest first
- * @param last the newest generation that has had a whole snapshot; null for none
- * @param newest as from {@link Archive#newest}
- * @param lastWrite null if nothing of a backup is left. The expiry of a lease in a restored store
- *     is no write, because that store may be a spare that no client uses
+ * @param claimed the number of the latest claim, or 0 if there is none
+ * @param generations all generations, oldest first
+ * @param last the latest generation whose snapshot was completed, or null if there is none
+ * @param newest the result of {@link Archive#newest}
+ * @param lastWrite the last archived write, or null if nothing remains of a backup. A lease
+ *     expiring in a restored store isn't considered a write, because that store may be a spare that
+ *     no client uses
  */
 public record ArchiveEnd(
     long claimed,
@@ -32,7 +34,8 @@ public record ArchiveEnd(
     for (Generation each : generations) {
       last = each.complete() && (last == null || each.number() > last.number()) ? each : last;
     }
-    // Segments without a snapshot are left when somebody empties the bucket under a writer.
+    // Segments without a snapshot aren't a backup. They appear when the bucket is emptied while a
+    // writer is running.
     boolean backup =
         last != null
             && (claims.contains(last.number())
@@ -68,13 +71,16 @@ public record ArchiveEnd(
         .build();
   }
 
-  /** Whether a generation's store was restored, and had got no client's write before it. */
+  /**
+   * Returns whether a generation's store was restored from another store's backup, and had received
+   * no client writes before the generation started.
+   */
   public static boolean inheritsFromAnotherStore(Ready ready) {
     return ready.getInheritedRevision() != 0
         && ready.getInherited().getClusterId() != ready.getHead().getClusterId();
   }
 
-  /** The highest number that a claim or a generation has. */
+  /** Returns the highest number used by any claim or generation. */
   public long highest() {
     return Math.max(claimed, generations.isEmpty() ? 0 : generations.getLast().number());
   }

@@ -3,7 +3,7 @@ package dev.rowan.backup.archive;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The archive is damaged, or can't be used for this store. Trying again doesn't help. */
+/** Thrown if the archive is damaged or can't be used for this store. Retrying doesn't help. */
 public final class ArchiveException extends IOException {
   private static final long serialVersionUID = 1;
 

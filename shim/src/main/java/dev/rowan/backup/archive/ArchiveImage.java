@@ -38,16 +38,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store as the archive has it at one moment. It is downloaded and verified whole, into temporary
- * files, before anything is restored. Used by one thread.
+ * The archived state of a store at one point in time. It is downloaded into temporary files and
+ * fully verified before anything is restored. Not thread-safe.
  *
- * <p>A segment has only the last state of its meta rows. So a revision within a segment gets the
- * users and leases from before the segment, and the leases that its new keys need.
+ * <p>A segment only contains the final state of its meta rows. An image at a revision in the middle
+ * of a segment therefore gets the users and leases from before that segment, plus the leases that
+ * the segment's new keys need.
  */
 public final class ArchiveImage implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
 
-  /** The part of the heap that {@link Superseded} may use. A drill shares it with the server. */
+  /**
+   * The heap size is divided by this number to get the memory limit for {@link Superseded}. The
+   * limit is low because a restore drill shares the heap with the server.
+   */
   private static final int HEAP_SHARE = 16;
 
   private final Chain chain;
@@ -71,8 +75,9 @@ public final class ArchiveImage implements AutoCloseable {
   /**
    * Downloads a chain.
    *
-   * @throws ArchiveException if an object is missing or damaged. It names the last moment before
-   * @throws BucketException if the bucket doesn't answer
+   * @throws ArchiveException if an object is missing or damaged. The message names the last
+   *     restorable point before that object
+   * @throws BucketException if the bucket doesn't respond
    */
   public static ArchiveImage download(Archive archive, Chain chain, Path folder, Progress progress)
       throws IOException {
@@ -182,17 +187,17 @@ public final class ArchiveImage implements AutoCloseable {
     }
   }
 
-  /** The head of the store at this moment. */
+  /** Returns the head of the store at this image's point in time. */
   public Head head() {
     return head;
   }
 
-  /** Leases, users, roles and alarms, in the order of a scan. */
+  /** Returns the meta rows (leases, users, roles and alarms) in scan order. */
   public List<MetaRow> meta() {
     return meta.all();
   }
 
-  /** Leaves out the alarms of a full store. The new store raises its own if it is full too. */
+  /** Removes any NOSPACE alarms. The new store raises its own alarm if it is also full. */
   void dropSpaceAlarms() {
     for (MetaRow row : meta()) {
       if (row.bucket().equals(AlarmRows.BUCKET)
@@ -202,19 +207,19 @@ public final class ArchiveImage implements AutoCloseable {
     }
   }
 
-  /** The approximate size of the store. */
+  /** Returns the approximate size of the store, in bytes. */
   public long bytes() throws IOException {
     return ready.getBytes() + rows.channel().size();
   }
 
-  /** A number that is equal wherever the same moment is downloaded. */
+  /** Returns a fingerprint that is the same for every download of the same point in time. */
   long state() {
     return ready.getSha256().asReadOnlyByteBuffer().getLong()
         + 31 * head.position()
         + (head.revision() << 20);
   }
 
-  /** Passes on the rows, without those that a compaction made unreadable. */
+  /** Passes the rows to a sink, skipping those that a compaction made unreadable. */
   public void rows(RowSink sink, Progress progress) throws IOException, LogException {
     var superseded =
         new Superseded(head.compactRevision(), Runtime.getRuntime().maxMemory() / HEAP_SHARE);
@@ -253,9 +258,9 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   /**
-   * Fills an empty store.
+   * Loads this image into an empty store.
    *
-   * @param bump as in {@link RestoreSource}
+   * @param bump the revision bump, as in {@link RestoreSource}
    */
   public RestoreReport fill(RestoreTarget target, long bump, Progress progress)
       throws IOException, LogException, CommandException {
@@ -275,25 +280,29 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   /**
-   * Finds the rows that a compaction made unreadable. Without it, a restored store would hold every
-   * row since the snapshot, and could begin above its quota. Not thread safe.
+   * Identifies the rows that a compaction made unreadable. Without this, a restored store would
+   * contain every row written since the snapshot, and could exceed its quota from the start. Not
+   * thread-safe.
    *
    * <pre>
    * revision   2     3     4          5      compacted at 4
    *            a=1   a=2   delete b   a=3
-   * left out   x                             a deletion at the compact revision stays for watches
+   * omitted    x                             a deletion at the compact revision is kept for watches
    * </pre>
    */
   private static final class Superseded {
-    /** Memory for a key in addition to its bytes. */
+    /** The memory overhead per key, in addition to the key's bytes. */
     private static final int ENTRY_BYTES = 100;
 
     private final long compactRevision;
 
-    /** The id of each key's newest row up to the compact revision. */
+    /** The id of each key's latest row at or below the compact revision. */
     private final Map<ByteString, Long> newest = new HashMap<>();
 
-    /** Once it is used up, the rows of further keys stay. The server then prunes them. */
+    /**
+     * The remaining memory budget. Once it is exhausted, the rows of additional keys are all
+     * restored, and the server prunes them later.
+     */
     private long bytesLeft;
 
     Superseded(long compactRevision, long bytesMax) {
@@ -301,7 +310,7 @@ public final class ArchiveImage implements AutoCloseable {
       this.bytesLeft = bytesMax;
     }
 
-    /** Takes the rows that may replace older ones, in id order. */
+    /** Records a row that may supersede older rows of its key. Rows must be passed in id order. */
     void note(LogRow row) {
       if (row.revision() <= compactRevision
           && newest.replace(row.key(), row.id()) == null

@@ -26,23 +26,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a key file. The first one encrypts, and all decrypt. Tink does the cryptography, with
- * the object's place in the archive as associated data. Immutable.
+ * The encryption keys from a key file. The first key is used for encryption, and any of them can be
+ * used for decryption. The cryptography is done by Tink, with the object's position in the archive
+ * as associated data. Immutable.
  */
 public final class ArchiveKeys {
-  /** Encrypts nothing. */
+  /** An empty set of keys, which disables encryption. */
   public static final ArchiveKeys NONE = new ArchiveKeys(Map.of(), null);
 
   private static final int KEY_BYTES = 32;
   private static final int FILE_BYTES_MAX = 1 << 16;
 
-  /** Bytes that Tink authenticates at a time. Part of the format. */
+  /**
+   * The size of the chunks that Tink authenticates, in bytes. This value is part of the archive
+   * format.
+   */
   private static final int CHUNK_BYTES = 1 << 16;
 
-  /** By fingerprint, in the file's order. */
+  /** The keys by fingerprint, in the order in which the file lists them. */
   private final Map<String, ByteString> keys;
 
-  /** Null unless the keys come from a file that can be read twice, unlike a pipe. */
+  /** The key file, or null if there is none or it can't be read again, as with a pipe. */
   private final @Nullable Path file;
 
   private ArchiveKeys(Map<String, ByteString> keys, @Nullable Path file) {
@@ -53,11 +57,13 @@ public final class ArchiveKeys {
   /**
    * Reads a file with one key on each line, in Base64 or hex.
    *
-   * @throws IOException with a message that contains nothing of the content
+   * @throws IOException if the file is unreadable or invalid. The message never includes the file's
+   *     content
    */
   public static ArchiveKeys read(Path file) throws IOException {
     String advice =
-        ". An existing archive needs its own key. For a new one, run: openssl rand -base64 "
+        ". An existing archive needs the key it was encrypted with. For a new archive, "
+            + "run: openssl rand -base64 "
             + KEY_BYTES;
     List<String> lines = TextFile.read(file, file.toString(), FILE_BYTES_MAX).lines().toList();
     Map<String, ByteString> keys = new LinkedHashMap<>();
@@ -75,7 +81,7 @@ public final class ArchiveKeys {
       keys.put(fingerprint(key), ByteString.copyFrom(key));
     }
     if (keys.isEmpty()) {
-      throw new IOException(file + " has no key" + advice);
+      throw new IOException(file + " contains no key" + advice);
     }
     return new ArchiveKeys(keys, Files.isRegularFile(file) ? file : null);
   }
@@ -84,7 +90,7 @@ public final class ArchiveKeys {
     return file == null ? this : read(file);
   }
 
-  /** Returns no bytes if the text is malformed. */
+  /** Decodes a key. Returns an empty array if the text is malformed. */
   private static byte[] decode(String text) {
     try {
       return text.length() == 2 * KEY_BYTES
@@ -102,12 +108,14 @@ public final class ArchiveKeys {
         .substring(0, 16);
   }
 
-  /** The fingerprint of the key that encrypts; empty without one. */
+  /**
+   * Returns the fingerprint of the key used for encryption, or an empty string if there is no key.
+   */
   public String current() {
     return keys.keySet().stream().findFirst().orElse("");
   }
 
-  /** Whether objects can be read that were written with a fingerprint. */
+  /** Returns whether objects that were written with the given key fingerprint can be read. */
   boolean has(String fingerprint) {
     return fingerprint.isEmpty() || keys.containsKey(fingerprint);
   }
@@ -124,7 +132,10 @@ public final class ArchiveKeys {
     return Objects.requireNonNull(keys.get(fingerprint));
   }
 
-  /** A class of its own, so that Tink is loaded only with a key. */
+  /**
+   * Wraps the calls to Tink. This is a separate class so that Tink is only loaded if a key is
+   * configured.
+   */
   private static final class Cipher {
     private Cipher() {}
 

@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a store remembers of its archive, in meta rows that snapshots leave out.
+ * The information that a store records about its archive. It is kept in meta rows that are excluded
+ * from snapshots.
  *
- * @param restoredPoint the name of the archive's newest point when this store was restored from it;
- *     empty if it wasn't
- * @param staleFor the URL of an archive that an older version found to be ahead of this store
+ * @param restoredPoint the name of the archive's latest point at the time this store was restored
+ *     from it; empty if the store wasn't restored
+ * @param staleFor the URL of an archive that an older version of Rowan found to be ahead of this
+ *     store
  */
 public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleFor) {
 
@@ -42,7 +44,7 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
       return new ArchiveNotes(
           note.build(), blob(meta, POINT).toStringUtf8(), blob(meta, STALE).toStringUtf8());
     } catch (InvalidProtocolBufferException e) {
-      throw new LogException.Corrupt("the store's note on its archive is damaged", e);
+      throw new LogException.Corrupt("the store's record of its archive is damaged", e);
     }
   }
 
@@ -56,9 +58,10 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
   }
 
   /**
-   * Makes the rows that let a restored store continue an archive. Older versions need the last two.
+   * Creates the meta rows that allow a restored store to continue writing to an archive. The last
+   * two rows are for older versions of Rowan.
    *
-   * @param revision as {@code restored_revision} in the note
+   * @param revision the value for {@code restored_revision} in the note
    */
   static List<MetaRow> restoredFrom(ArchiveEnd end, long revision, String silent) {
     ArchiveNote.Builder note =

@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The commands {@code rowan backup list} and {@code rowan backup verify}. */
+/** Implements the commands {@code rowan backup list} and {@code rowan backup verify}. */
 public final class ArchiveReport {
 
   private ArchiveReport() {}
 
-  /** Lists the times and revisions that can be restored. It downloads no data. */
+  /** Lists the times and revisions that can be restored, without downloading any backup data. */
   public static String list(ArchiveConfig from) throws CommandException {
     try (Archive archive = from.openForCommand()) {
       StringBuilder text = new StringBuilder();
@@ -35,7 +35,7 @@ public final class ArchiveReport {
     }
   }
 
-  /** The generations that have had a whole snapshot. */
+  /** Returns the generations whose snapshot was completed, even if they have been damaged since. */
   private static List<Generation> finished(Archive archive) throws IOException, CommandException {
     List<Generation> finished = new ArrayList<>();
     List<Long> claims = archive.claims();
@@ -89,9 +89,10 @@ public final class ArchiveReport {
   }
 
   /**
-   * Downloads every generation, and reads all its rows.
+   * Downloads every generation and reads all of its rows.
    *
-   * @throws CommandException with the whole report, if a generation can't be restored to its end
+   * @throws CommandException if a generation can't be fully restored. The message contains the
+   *     whole report
    */
   public static String verify(ArchiveConfig from, Progress progress) throws CommandException {
     try (Archive archive = from.openForCommand()) {
@@ -106,7 +107,7 @@ public final class ArchiveReport {
         } catch (ArchiveException | BucketException e) {
           boolean expired =
               generation.complete() && !archive.generation(generation.name()).complete();
-          text.append(expired ? "deleted meanwhile" : e.getMessage());
+          text.append(expired ? "deleted during verification" : e.getMessage());
           failed += expired ? 0 : 1;
         }
         text.append('\n');
@@ -116,14 +117,14 @@ public final class ArchiveReport {
             failed
                 + " of "
                 + generations.size()
-                + " generations cannot be restored to their end\n"
+                + " generations cannot be fully restored\n"
                 + text.toString().strip());
       }
       return text + archive.unfinished();
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     } catch (LogException e) {
-      throw new IllegalStateException("no log is written", e);
+      throw new IllegalStateException("unexpected log failure: verification does not write to a log", e);
     }
   }
 

@@ -21,42 +21,44 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores an archive into an empty store, or writes it as a snapshot file. Rows go straight into
- * the log. Through a server, leases would expire meanwhile and shift the revisions.
+ * Restores an archive into an empty store, or exports it as a snapshot file. Rows are written
+ * directly to the log, because a running server would expire leases during the restore and thereby
+ * shift the revisions.
  */
 public final class ArchiveRestore {
   private ArchiveRestore() {}
 
   /**
-   * A finished restore.
+   * The result of a completed restore.
    *
-   * @param warning a line about later writes that may be lost; empty for none
+   * @param warning a line that warns of later writes that may have been lost, or an empty string
    */
   public record Restored(Chain chain, RestoreReport report, String warning) {}
 
   /**
-   * The store to fill.
+   * The store to restore into.
    *
-   * @param member null unless it is a member of a new quorum
+   * @param member null unless the store is a member of a new quorum
    */
   public record Target(Endpoint endpoint, @Nullable SeededMember member) {}
 
   /**
-   * How a store is restored.
+   * The options for a restore.
    *
-   * @param bump as in {@link RestoreSource}
-   * @param unattended whether the store must serve without anybody's help
-   * @param silent the last sign of the archive's writer, if the caller has outlasted it
+   * @param bump computes the revision bump, as in {@link RestoreSource}
+   * @param unattended whether the store must be able to serve without operator intervention
+   * @param silent the last activity marker of the archive's writer, if the caller has waited long
+   *     enough to consider that writer inactive
    */
   public record Plan(ToLongFunction<Chain> bump, boolean unattended, String silent) {}
 
   /**
-   * Restores a moment, and describes the result.
+   * Restores a point in time, and returns a description of the result.
    *
-   * @param at null for the newest state
-   * @param bump as in {@link RestoreSource}
-   * @throws CommandException if anything fails. The target stays empty then, unless the message
-   *     says otherwise
+   * @param at the point in time, or null for the latest state
+   * @param bump the revision bump, as in {@link RestoreSource}
+   * @throws CommandException if the restore fails. The target then remains empty, unless the
+   *     message says otherwise
    */
   public static String restore(
       ArchiveConfig from, @Nullable Moment at, long bump, Target target, Progress progress)
@@ -76,9 +78,9 @@ public final class ArchiveRestore {
   }
 
   /**
-   * Restores a moment.
+   * Restores a point in time.
    *
-   * @return null if no snapshot was ever finished
+   * @return the result, or null if no snapshot was ever finished
    */
   public static @Nullable Restored restore(
       Archive archive, @Nullable Moment at, Plan plan, Target target, Progress progress)
@@ -89,7 +91,8 @@ public final class ArchiveRestore {
     } else {
       RestoreTarget.checkNew(member);
     }
-    // In this order, the store cannot continue an archive that grows meanwhile.
+    // The end of the archive is read before the chain, so that if the archive grows in between, the
+    // restored store cannot continue writing to it.
     ArchiveEnd end = ArchiveEnd.read(archive);
     Chain chain = Chain.find(archive, at);
     if (chain == null) {
@@ -140,13 +143,16 @@ public final class ArchiveRestore {
         + (last ? archive.unfinished() : "");
   }
 
-  /** A new data directory is made only after the download. */
+  /**
+   * Returns the directory or its nearest existing ancestor, because a new data directory is only
+   * created after the download.
+   */
   private static Path existing(Path folder) {
     Path parent = folder.getParent();
     return parent == null || Files.exists(folder) ? folder : existing(parent);
   }
 
-  /** Writes a moment to a new snapshot file, and describes the result. */
+  /** Exports a point in time to a new snapshot file, and returns a description of the result. */
   public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
       throws CommandException {
     Path folder = Export.folderOfNew(file);
@@ -186,7 +192,10 @@ public final class ArchiveRestore {
     return new CommandException(describe(e), e);
   }
 
-  /** The message of a failure. Those of files need their type to be understood. */
+  /**
+   * Returns the message to show for a failure. File system exceptions include their type, because
+   * their message alone is unclear.
+   */
   public static String describe(Exception e) {
     return e instanceof FileSystemException
             || e instanceof RuntimeException

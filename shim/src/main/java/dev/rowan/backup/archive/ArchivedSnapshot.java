@@ -18,8 +18,8 @@ import java.time.InstantSource;
 import java.util.Objects;
 
 /**
- * The snapshot of a generation, encoded in a temporary file until it is uploaded. Used by one
- * thread.
+ * The snapshot of a generation, which is kept in encoded form in a temporary file until it is
+ * uploaded. Not thread-safe.
  */
 public final class ArchivedSnapshot implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
@@ -35,11 +35,11 @@ public final class ArchivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Takes the snapshot of a running store. Its head and time come from the scan that reads the
-   * rows.
+   * Takes a snapshot of a running store. Its head and timestamp come from the same scan that reads
+   * the rows.
    *
-   * @param known the fields that don't depend on the snapshot
-   * @param folder needs space for the store and for its compressed copy
+   * @param known the fields of the ready object that don't depend on the snapshot
+   * @param folder a directory with enough space for both the store and its compressed copy
    */
   public static ArchivedSnapshot take(
       Store store,
@@ -80,7 +80,7 @@ public final class ArchivedSnapshot implements AutoCloseable {
     return ByteString.copyFrom(sha256.digest());
   }
 
-  /** Describes the snapshot. Storing it makes the generation restorable. */
+  /** Returns the snapshot's metadata. Storing this metadata makes the generation restorable. */
   public Ready ready() {
     return ready;
   }
@@ -91,13 +91,13 @@ public final class ArchivedSnapshot implements AutoCloseable {
     return encoded.channel().size();
   }
 
-  /** Downloads a snapshot into a stream, without the checksum at its end, and verifies it. */
+  /** Downloads a snapshot to a stream, omitting the trailing checksum, and verifies it. */
   static void download(Archive archive, Point snapshot, OutputStream out) throws IOException {
     Ready ready = Objects.requireNonNull(snapshot.generation().ready());
     ByteString sha256 =
         archive.read(snapshot, content -> copy(ByteStreams.limit(content, ready.getBytes()), out));
     if (!sha256.equals(ready.getSha256())) {
-      throw new ArchiveException(snapshot.name() + " is damaged: it has another SHA-256");
+      throw new ArchiveException(snapshot.name() + " is damaged: its SHA-256 checksum does not match");
     }
   }
 

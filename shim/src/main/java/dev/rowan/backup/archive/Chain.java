@@ -13,17 +13,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that restore one moment: a snapshot and the segments after it.
+ * The objects needed to restore one point in time: a snapshot and the segments that follow it.
  *
- * @param points as the bucket lists them; some may be missing
- * @param revision the one to restore. It may be within the last segment
+ * @param points the points that the bucket lists; some may be missing
+ * @param revision the revision to restore, which may be in the middle of the last segment
  */
 public record Chain(List<Point> points, long revision) {
   public Chain {
     points = List.copyOf(points);
   }
 
-  /** The chain that ends with a point. */
+  /** Returns the chain that ends at the given point. */
   public static Chain to(Archive archive, Point last) throws BucketException {
     List<Point> points =
         archive.points(last.generation()).stream()
@@ -33,7 +33,8 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * The chain to a point that its writer has archived, as the bucket has it now.
+   * Returns the chain to a point that its writer has archived, based on the current contents of the
+   * bucket.
    *
    * @throws ArchiveException if that point is missing
    */
@@ -54,11 +55,11 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Chooses the chain for a moment.
+   * Chooses the chain that restores a point in time.
    *
-   * @param at null for the newest state
-   * @return null if no snapshot was ever finished
-   * @throws ArchiveException if the archive doesn't have the moment
+   * @param at the point in time, or null for the latest state
+   * @return the chain, or null if no snapshot was ever finished
+   * @throws ArchiveException if the archive doesn't cover the point in time
    */
   public static @Nullable Chain find(Archive archive, @Nullable Moment at) throws IOException {
     List<Generation> generations = archive.generations();
@@ -80,7 +81,7 @@ public record Chain(List<Point> points, long revision) {
               ? "revision " + at.getRevision()
               : "a state from before " + Instant.ofEpochMilli(at.getTimeMs());
       throw new ArchiveException(
-          archive + " does not have " + moment + ". rowan backup list shows what it has");
+          archive + " does not have " + moment + ". Run rowan backup list to see what can be restored");
     }
     return found;
   }
@@ -107,7 +108,10 @@ public record Chain(List<Point> points, long revision) {
     return newest == null ? null : to(archive, withLaterMeta(archive, generations, newest));
   }
 
-  /** The writer's generation before may end with later leases or users, at the same revision. */
+  /**
+   * Returns the last point of the writer's previous generation if it has the same revision but
+   * later changes to leases or users. Otherwise returns {@code newest}.
+   */
   private static Point withLaterMeta(Archive archive, List<Generation> generations, Point newest)
       throws IOException {
     Ready ready = newest.generation().ready();
@@ -128,7 +132,10 @@ public record Chain(List<Point> points, long revision) {
     }
   }
 
-  /** The last point without a gap before it, in the generations before one; null for none. */
+  /**
+   * Returns the last point that isn't preceded by a gap, searching the generations before {@code
+   * later}. Returns null if there is no such point.
+   */
   private static @Nullable Point lastBefore(
       Archive archive, List<Generation> generations, Generation later) throws BucketException {
     for (Generation generation : generations.reversed()) {
@@ -142,17 +149,20 @@ public record Chain(List<Point> points, long revision) {
     return null;
   }
 
-  /** Makes the error for a generation without a usable {@code ready}. */
+  /** Creates the exception for a generation without a usable {@code ready} object. */
   static IOException unusable(Archive archive, Generation generation) throws IOException {
     generation.checkAnswered();
     ArchiveException damaged = damaged(archive, generation, null, generation.notReady());
-    // The bucket may answer later.
+    // A failure of the bucket remains a BucketException, because a later request may succeed.
     return generation.unreadable() instanceof BucketException cause
         ? new BucketException(String.valueOf(damaged.getMessage()), cause)
         : damaged;
   }
 
-  /** After a restore, revisions are used again. The newest generation with the revision counts. */
+  /**
+   * Returns the chain for a revision. Revisions are reused after a restore, so the latest
+   * generation that contains the revision is chosen.
+   */
   private static @Nullable Chain atRevision(
       Archive archive, List<Generation> generations, long revision) throws BucketException {
     for (Generation generation : generations.reversed()) {
@@ -185,7 +195,10 @@ public record Chain(List<Point> points, long revision) {
     return best == null ? null : to(archive, best);
   }
 
-  /** Warns if the times of the generations up to this one don't ascend; otherwise empty. */
+  /**
+   * Returns a warning if this generation's timestamps are earlier than those of the preceding
+   * generation, and otherwise an empty string.
+   */
   String clockWarning(Archive archive) throws BucketException {
     Point before = lastBefore(archive, archive.generations(), generation());
     return before != null && before.time().isAfter(points.getFirst().time().plus(Point.SKEW_MAX))
@@ -193,7 +206,10 @@ public record Chain(List<Point> points, long revision) {
         : "";
   }
 
-  /** Warns of later generations that cannot be read, and may have a moment too. */
+  /**
+   * Returns a warning for each later generation that cannot be read, since it may also contain the
+   * requested point in time.
+   */
   String unreadWarning(Archive archive) throws BucketException {
     return archive.generations().stream()
         .filter(each -> each.number() > generation().number())
@@ -202,20 +218,23 @@ public record Chain(List<Point> points, long revision) {
         .collect(Collectors.joining());
   }
 
-  /** Says what a listing shows to be missing; null if that is nothing. */
+  /**
+   * Describes the first object that the listing shows to be missing, or returns null if the chain
+   * is complete.
+   */
   public @Nullable String gap() {
     for (Point point : points.subList(0, unbroken())) {
       if (point.bytes() == 0) {
-        return point.name() + " is missing, or empty";
+        return point.name() + " is missing or empty";
       }
     }
     return unbroken() < points.size() ? missing() : null;
   }
 
   /**
-   * Downloads all objects, and checks them as a restore would. It keeps nothing.
+   * Downloads all objects and checks them as a restore would, without keeping any data.
    *
-   * @throws ArchiveException if one is missing or damaged
+   * @throws ArchiveException if an object is missing or damaged
    */
   public void verify(Archive archive, Progress progress) throws IOException {
     Ready ready = generation().ready();
@@ -246,7 +265,7 @@ public record Chain(List<Point> points, long revision) {
     return last().generation();
   }
 
-  /** The number of points before the first one that is missing. */
+  /** Returns the number of consecutive points before the first gap. */
   int unbroken() {
     int count = 0;
     while (count < points.size() && points.get(count).number() == count) {
@@ -255,7 +274,7 @@ public record Chain(List<Point> points, long revision) {
     return count;
   }
 
-  /** Says which object is missing first, for a chain that is broken. */
+  /** Describes the first missing object of a broken chain. */
   String missing() {
     return unbroken() == 0
         ? generation().notReady()
@@ -263,9 +282,9 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Makes the error for a generation that breaks off.
+   * Creates the exception for a generation that can't be restored to its end.
    *
-   * @param reached its last point that can be restored; null for none
+   * @param reached the generation's last restorable point, or null if there is none
    */
   static ArchiveException damaged(
       Archive archive, Generation generation, @Nullable Point reached, String problem)
@@ -273,17 +292,18 @@ public record Chain(List<Point> points, long revision) {
     List<Generation> generations = archive.generations();
     Point last = reached == null ? lastBefore(archive, generations, generation) : reached;
     if (last == null) {
-      return new ArchiveException(problem + ". No earlier moment can be restored");
+      return new ArchiveException(problem + ". No earlier point in time can be restored");
     }
-    // After a jump of the clock, the time may lead to another point.
+    // If the clock has jumped, the timestamp may select a different point, so the message suggests
+    // the revision instead.
     Chain byTime = atTime(archive, generations, last.time());
     boolean unique = byTime != null && byTime.last().name().equals(last.name());
     return new ArchiveException(
-        "%s. The last moment before it is %s: restore it with --at %s"
+        "%s. The last restorable point before that is %s: restore it with --at %s"
             .formatted(problem, last, unique ? last.timeText() : last.revision()));
   }
 
-  /** Describes the moment. */
+  /** Describes the point in time that this chain restores. */
   @Override
   public String toString() {
     return revision == last().revision()

@@ -9,13 +9,16 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** An object's bytes. If the connection breaks, it continues where it was. Not thread safe. */
+/**
+ * A stream of an object's bytes that resumes at its current offset if the connection breaks. Not
+ * thread-safe.
+ */
 final class Download extends InputStream {
 
-  /** Attempts in a row that may bring no byte. */
+  /** The maximum number of consecutive attempts that fail without reading any data. */
   private static final int ATTEMPTS = 10;
 
-  /** The pause after a temporary failure. */
+  /** The delay before retrying after a temporary failure. */
   private static final Duration PAUSE = Duration.ofSeconds(3);
 
   private final Bucket bucket;
@@ -32,9 +35,10 @@ final class Download extends InputStream {
   }
 
   /**
-   * Opens an object; null if it doesn't exist.
+   * Opens an object, or returns null if it doesn't exist.
    *
-   * @param bytesMin an earlier end is a broken connection
+   * @param bytesMin the minimum expected size; if the stream ends earlier, the connection is
+   *     considered broken
    */
   static @Nullable InputStream open(Bucket bucket, String name, long bytesMin) throws IOException {
     Download download = new Download(bucket, name, bytesMin);
@@ -75,7 +79,7 @@ final class Download extends InputStream {
     while (true) {
       InputStream open = in == null ? connect() : in;
       if (open == null) {
-        throw new BucketException("it was deleted meanwhile", null);
+        throw new BucketException("the object was deleted during the download", null);
       }
       try {
         return counted(open.read(buffer, offset, length));
@@ -90,7 +94,7 @@ final class Download extends InputStream {
 
   private int counted(int read) throws EOFException {
     if (read < 0 && position < bytesMin) {
-      throw new EOFException("it ended after " + position + " of " + bytesMin + " bytes");
+      throw new EOFException("the download ended after " + position + " of " + bytesMin + " bytes");
     }
     if (read > 0) {
       position += read;
@@ -104,7 +108,7 @@ final class Download extends InputStream {
     try (InputStream _ = in) {
       in = null;
     } catch (IOException e) {
-      // Nothing is lost with a connection that only reads.
+      // The failure is ignored because closing a read-only connection can't lose data.
     }
   }
 }

@@ -16,14 +16,17 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Downloads objects in their order, and small ones ahead of their turn. A day has thousands of
- * small segments, and each costs a round trip. Used by one thread.
+ * Downloads objects in order, prefetching the small ones. Prefetching matters because a day of
+ * changes consists of thousands of small segments, and each costs a round trip. Not thread-safe.
  */
 final class Downloads implements AutoCloseable {
-  /** The JDK keeps this many connections to a host open. */
+  /**
+   * The number of objects to prefetch, which is the number of connections per host that the JDK
+   * keeps open.
+   */
   private static final int AHEAD = 5;
 
-  /** Larger objects are streamed when their turn comes. */
+  /** The maximum size of a prefetched object. Larger objects are streamed when they are needed. */
   private static final int SMALL_BYTES = 1 << 20;
 
   private final Bucket bucket;
@@ -38,7 +41,7 @@ final class Downloads implements AutoCloseable {
     this.points = points;
   }
 
-  /** Opens the next object; null if it is missing. */
+  /** Opens the next object, or returns null if it is missing. */
   @Nullable InputStream next() throws IOException {
     while (begun < points.size() && ahead.size() < AHEAD) {
       Point point = points.get(begun++);
@@ -51,7 +54,8 @@ final class Downloads implements AutoCloseable {
           ? downloaded.get()
           : Download.open(bucket, point.name(), point.bytes());
     } catch (ExecutionException e) {
-      // This attempt reports the failure if it lasts.
+      // The prefetch failed, so the object is downloaded again. If the failure persists, this
+      // attempt reports it.
       return Download.open(bucket, point.name(), point.bytes());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -7,8 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pulses with names of their own, for buckets that don't let {@code alive} be replaced. A locked
- * bucket keeps them all, so they are grouped, and two short listings find the newest. Blocks.
+ * Heartbeats that are stored under unique names, for buckets that don't allow {@code alive} to be
+ * overwritten. A locked bucket retains all of them, so they are grouped into directories, and two
+ * short listings are enough to find the latest. All methods block.
  */
 record NumberedPulses(Bucket bucket) {
   private static final String FOLDER = "pulses/";
@@ -26,7 +27,7 @@ record NumberedPulses(Bucket bucket) {
     return !bucket.list(FOLDER).isEmpty();
   }
 
-  /** The name of a claim's newest pulse; null if it has none. */
+  /** Returns the name of a claim's latest heartbeat, or null if it has none. */
   @Nullable String newest(long claim) throws BucketException {
     for (String group : namesIn(folder(claim), "[0-9]{9}/").reversed()) {
       List<String> pulses = namesIn(group, "[0-9]{12}");

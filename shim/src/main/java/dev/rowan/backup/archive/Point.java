@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state of the store that the archive holds: a generation's snapshot, or the end of a segment.
+ * An archived state of the store: either a generation's snapshot or the end of a segment.
  *
- * @param number of the segment, from 1; 0 for the snapshot
- * @param time the state has no later write
- * @param bytes the size of its object
+ * @param number the segment number, starting at 1, or 0 for the snapshot
+ * @param time a timestamp that no write in this state is later than
+ * @param bytes the size of the object in the bucket
  */
 public record Point(Generation generation, int number, long revision, Instant time, long bytes) {
-  /** Clocks that differ by more have jumped. */
+  /** The maximum tolerated clock skew. A larger difference is treated as a clock jump. */
   public static final Duration SKEW_MAX = Duration.ofMinutes(1);
 
   static final String SNAPSHOT = "snapshot";
@@ -32,7 +32,7 @@ public record Point(Generation generation, int number, long revision, Instant ti
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /** Reads the name of a segment; null for any other name. */
+  /** Parses the name of a segment. Returns null if the entry is not a segment. */
   static @Nullable Point ofSegment(Generation generation, Bucket.Entry entry) {
     Matcher parts = SEGMENT.matcher(entry.name());
     Instant time = parts.matches() ? parseTime(parts.group(3)) : null;
@@ -43,12 +43,12 @@ public record Point(Generation generation, int number, long revision, Instant ti
     return new Point(generation, number, Long.parseLong(parts.group(2)), time, entry.bytes());
   }
 
-  /** Writes a time for the name of an object. */
+  /** Formats a timestamp for use in an object name. */
   public static String formatTime(Instant time) {
     return IN_NAMES.format(time);
   }
 
-  /** Reads a time in the name of an object; null if it is none. */
+  /** Parses a timestamp from an object name. Returns null if the text is not a timestamp. */
   public static @Nullable Instant parseTime(String text) {
     try {
       return IN_NAMES.parse(text, Instant::from);
@@ -57,7 +57,10 @@ public record Point(Generation generation, int number, long revision, Instant ti
     }
   }
 
-  /** Whether this is a later state. A writer's generations overlap, so its revisions decide. */
+  /**
+   * Returns whether this point is later than another. Generations of the same writer overlap, so
+   * their points are compared by revision.
+   */
   boolean follows(Point other) {
     if (generation.writer() == other.generation.writer() && revision != other.revision) {
       return revision > other.revision;
@@ -67,7 +70,7 @@ public record Point(Generation generation, int number, long revision, Instant ti
         : generation.number() > other.generation.number();
   }
 
-  /** The name of its object. */
+  /** Returns the name of this point's object in the bucket. */
   public String name() {
     String own =
         number == 0
@@ -76,7 +79,7 @@ public record Point(Generation generation, int number, long revision, Instant ti
     return generation.name() + "/" + own;
   }
 
-  /** The time as {@code --at} takes it. */
+  /** Returns the timestamp in the format that {@code --at} accepts. */
   public String timeText() {
     return IN_TEXT.format(time);
   }

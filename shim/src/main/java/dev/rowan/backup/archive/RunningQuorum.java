@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Keeps a late member of a restored quorum from getting another state than the first ones, which
- * run and have continued the archive.
+ * Prevents a member that is restored late from getting a different state than the other members of
+ * its quorum, which are already running and have added to the archive.
  */
 final class RunningQuorum {
   private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
@@ -18,11 +18,12 @@ final class RunningQuorum {
   private RunningQuorum() {}
 
   /**
-   * Waits for two pulses at most. A writer that is silent may still run, but then the member
-   * notices at its start that its store differs.
+   * Checks whether the quorum is already running, waiting for at most two heartbeat periods. A
+   * writer that sends no heartbeat may still be running, but in that case the member detects at
+   * startup that its store differs.
    *
-   * @param newest a generation with the cluster ID that the member is to get
-   * @throws ArchiveException if that generation's writer runs
+   * @param newest a generation with the cluster ID that the member will be given
+   * @throws ArchiveException if that generation's writer is running
    */
   static void check(Archive archive, Generation newest) throws IOException {
     Pulse first = archive.pulseIfReadable();
@@ -36,7 +37,9 @@ final class RunningQuorum {
       Pulse now = archive.pulseIfReadable();
       if (now != null && !now.equals(first)) {
         throw new ArchiveException(
-            "a quorum with these members and this token runs, and has continued %s. Give this member the same --at as the others, whose restores have printed the time"
+            ("a quorum with these members and this token is already running and has "
+                + "continued writing to %s. Restore this member with the same --at as the other"
+                + " members, whose restores printed the time")
                 .formatted(archive));
       }
     }

@@ -24,9 +24,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads segments field by field, so that only one page of rows is in memory. */
+/**
+ * Writes and reads segments field by field, so that only one page of rows is in memory at a time.
+ */
 public final class Segments {
-  /** Rows that are read from the log at a time. */
+  /** The number of rows to read from the log at a time. */
   public static final int PAGE_ROWS = 500;
 
   private static final int BUFFER_BYTES = 1 << 16;
@@ -35,18 +37,18 @@ public final class Segments {
   private Segments() {}
 
   /**
-   * A segment that was written.
+   * The result of writing a segment.
    *
-   * @param bytes its size before compression
+   * @param bytes the size of the segment before compression
    */
   public record Written(Head head, long bytes) {}
 
   /**
-   * Writes all changes after a head. The segment must reach the log's head, because only the last
-   * page has the meta rows.
+   * Writes a segment with all changes after {@code before}. The segment must extend to the head of
+   * the log, because only the last page of changes contains the meta rows.
    *
    * @param first the first page of the changes
-   * @param encoded from {@link Archive#encode}; it is closed
+   * @param encoded a stream from {@link Archive#encode}, which this method closes
    */
   public static Written write(
       RevisionLog log, Head before, CommitLog.Changes first, OutputStream encoded)
@@ -81,12 +83,12 @@ public final class Segments {
     return bytes;
   }
 
-  /** Takes the rows of a segment. */
+  /** Receives the rows of a segment. */
   public interface Rows {
     void add(LogRow row) throws IOException;
   }
 
-  /** A segment without its rows. */
+  /** The content of a segment, excluding its rows. */
   public record Read(Head before, List<MetaRow> meta, Head after) {}
 
   /** Downloads and reads one segment. */
@@ -95,22 +97,22 @@ public final class Segments {
     return archive.read(segment, content -> read(content, segment, rows));
   }
 
-  /** Reads a downloaded segment, which must begin at a head. */
+  /** Reads a downloaded segment, and checks that it starts at the given head. */
   static Read readAfter(
       Head head, Archive archive, Point segment, @Nullable InputStream stored, Rows rows)
       throws IOException {
     Read read = archive.read(segment, stored, content -> read(content, segment, rows));
     if (!read.before().equals(head)) {
-      throw new ArchiveException(segment.name() + " does not continue the object before it");
+      throw new ArchiveException(segment.name() + " does not continue from the previous object");
     }
     return read;
   }
 
-  /** Reads a segment, and checks that it has every revision up to the one in its name. */
+  /** Reads a segment, and checks that it contains every revision up to the revision in its name. */
   private static Read read(InputStream content, Point segment, Rows rows) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(content, BUFFER_BYTES);
     int field = next(in);
-    check(field == Segment.BEFORE_FIELD_NUMBER, "it has no beginning");
+    check(field == Segment.BEFORE_FIELD_NUMBER, "its header is missing");
     Head before = decode(in.readMessage(ArchivedHead.parser(), PLAIN));
     long newestId = RowId.last(before.revision());
     for (field = next(in); field == Segment.ROWS_FIELD_NUMBER; field = next(in)) {
@@ -124,11 +126,11 @@ public final class Segments {
     for (; field == Segment.META_FIELD_NUMBER; field = next(in)) {
       meta.add(RowCodec.decode(in.readMessage(Meta.parser(), PLAIN)));
     }
-    check(field == Segment.AFTER_FIELD_NUMBER, "it has no end");
+    check(field == Segment.AFTER_FIELD_NUMBER, "its trailer is missing");
     Head after = decode(in.readMessage(ArchivedHead.parser(), PLAIN));
     check(
         after.revision() == RowId.revision(newestId) && after.revision() == segment.revision(),
-        "it ends at another revision");
+        "it ends at an unexpected revision");
     return new Read(before, meta, after);
   }
 

@@ -1,4 +1,4 @@
-/** The format of a backup archive, and how it is restored. */
+/** The format of a backup archive, and the code that restores a store from it. */
 @NullMarked
 package dev.rowan.backup.archive;
 

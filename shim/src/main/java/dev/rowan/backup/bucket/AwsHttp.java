@@ -17,8 +17,9 @@ import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.utils.AttributeMap;
 
 /**
- * The SDK's HTTP client, with a proxy for each request as AWS' other tools choose it. The launcher
- * names this service, so that the SDK's calls for credentials use it too. Any thread.
+ * The HTTP client for the AWS SDK. It chooses a proxy for each request in the same way as other AWS
+ * tools do. The launcher registers this service, so that the SDK also uses it to fetch credentials.
+ * Thread-safe.
  */
 public final class AwsHttp implements SdkHttpService {
 
@@ -31,7 +32,9 @@ public final class AwsHttp implements SdkHttpService {
   }
 
   /**
-   * @param trust null for the authorities that Java trusts
+   * Builds the HTTP client.
+   *
+   * @param trust null to use the CAs that Java trusts by default
    */
   record Builder(@Nullable TrustManager trust) implements SdkHttpClient.Builder<Builder> {
     @Override
@@ -51,7 +54,8 @@ public final class AwsHttp implements SdkHttpService {
 
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-      // With this header, Java drops the body of an early error, and with it the error's code.
+      // The Expect header is removed because it makes Java discard the body of an early error
+      // response, which contains the error code.
       SdkHttpRequest sent = request.httpRequest().toBuilder().removeHeader("Expect").build();
       return byProxy
           .computeIfAbsent(proxies.of(sent.protocol(), sent.host(), sent.port()), this::open)

@@ -6,58 +6,66 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Named objects below one prefix. Slashes in names separate directories. Any thread; all methods block.
+ * A set of named objects under one prefix. Slashes in names separate directories. Thread-safe; all
+ * methods block.
  */
 public interface Bucket extends AutoCloseable {
-  /** Creates the place for the objects if that is Rowan's job. */
+  /** Creates the storage location, for bucket types where Rowan is responsible for that. */
   default void prepare() throws BucketException {}
 
-  /** Makes later calls wait for a server that throttles. A command has no next attempt. */
+  /**
+   * Makes subsequent calls wait and retry when the server throttles them. Command-line tools need
+   * this because they don't retry the whole operation.
+   */
   default void outlastThrottling() {}
 
-  /** Where the disk that holds the objects is mounted; empty if there is none. */
+  /**
+   * Returns the mount point of the disk that stores the objects, or an empty string if they are not
+   * on a mounted disk.
+   */
   default String mountPoint() throws BucketException {
     return "";
   }
 
   /**
-   * Stores an object, or replaces it. On return it is durable. Nobody ever sees a part of it. After
-   * a failure it may exist, or appear later.
+   * Stores or replaces an object. The object is durable once this method returns, and readers never
+   * see a partial object. After a failure, the object may still exist or appear later.
    */
   void put(String name, ByteSource content) throws BucketException;
 
   /**
-   * Stores a small object unless it exists. Some servers replace it anyway, so read it to learn who
-   * was first.
+   * Stores a small object unless it already exists. Some servers overwrite it anyway, so the caller
+   * must read it back to find out which writer succeeded.
    */
   void putIfAbsent(String name, ByteSource content) throws BucketException;
 
-  /** Opens an object; null if it doesn't exist. */
+  /** Opens an object, or returns null if it doesn't exist. */
   default @Nullable InputStream get(String name) throws BucketException {
     return get(name, 0);
   }
 
-  /** Opens an object at an offset; null if it doesn't exist. */
+  /** Opens an object at an offset, or returns null if it doesn't exist. */
   @Nullable InputStream get(String name, long from) throws BucketException;
 
   /**
-   * Lists the objects and directories directly in a directory, in any order.
+   * Lists the objects and subdirectories of a directory, non-recursively and in no particular
+   * order.
    *
-   * @param folder empty for the top, otherwise with a slash at its end
+   * @param folder an empty string for the root, otherwise a path with a trailing slash
    */
   List<Entry> list(String folder) throws BucketException;
 
   /**
    * An object or a directory.
    *
-   * @param name without its directory. A directory's name ends with a slash
+   * @param name the name relative to the parent directory. A directory's name ends with a slash
    */
   record Entry(String name, long bytes) {}
 
   /** Deletes an object if it exists. */
   void delete(String name) throws BucketException;
 
-  /** Deletes an object, unless a lock of the bucket still protects it. */
+  /** Deletes an object, unless it is still protected by an object lock. */
   default void deleteUnlessLocked(String name) throws BucketException {
     try {
       delete(name);
@@ -68,7 +76,7 @@ public interface Bucket extends AutoCloseable {
     }
   }
 
-  /** Frees the space of uploads into a directory that a crash interrupted. */
+  /** Aborts the uploads to a directory that were interrupted by a crash, freeing their space. */
   void abortUploads(String folder) throws BucketException;
 
   @Override

@@ -4,7 +4,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The location of an archive. Its text is its URL. Immutable. */
+/** The location of an archive. The string form is the archive's URL. Immutable. */
 public sealed interface BucketConfig {
   /** Opens the bucket without contacting it. */
   Bucket open();
@@ -25,11 +25,11 @@ public sealed interface BucketConfig {
   /**
    * A prefix in an S3 bucket.
    *
-   * @param prefix empty, or with a slash at its end
-   * @param endpoint null for the one that AWS' variables or the region name
-   * @param caFile null for the authorities that Java trusts
-   * @param pathStyle whether the bucket's name is in the path instead of the host
-   * @param kmsKeyId the key for SSE-KMS; null for the bucket's default encryption
+   * @param prefix an empty string, or a prefix with a trailing slash
+   * @param endpoint null to use the endpoint given by the AWS environment variables or the region
+   * @param caFile null to use the CAs that Java trusts by default
+   * @param pathStyle whether the bucket name goes in the URL's path instead of its host name
+   * @param kmsKeyId the key for SSE-KMS, or null for the bucket's default encryption
    */
   record S3(
       String bucket,

@@ -3,17 +3,22 @@ package dev.rowan.backup.bucket;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The bucket doesn't answer, or refuses a call. The same call may succeed later. */
+/** Thrown if the bucket doesn't respond or rejects a call. The same call may succeed later. */
 public final class BucketException extends IOException {
   private static final long serialVersionUID = 1;
 
-  /** What a failure says about a repetition of its call. */
+  /** Classifies a failure by whether retrying the call can succeed. */
   public enum Kind {
-    /** The network or the server has failed, or the server throttles. */
+    /** The network or the server failed, or the server is throttling requests. */
     TEMPORARY,
-    /** The object exists, and a lock or a limit of its versions keeps it from being changed. */
+    /**
+     * The object exists, and a lock or a limit on its number of versions prevents it from being
+     * changed.
+     */
     LOCKED,
-    /** The call fails until someone changes a permission, a setting or the bucket. */
+    /**
+     * The call will keep failing until an operator changes a permission, a setting or the bucket.
+     */
     REFUSED
   }
 

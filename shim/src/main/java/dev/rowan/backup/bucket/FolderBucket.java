@@ -25,15 +25,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket in a directory. Only the owner can read its files. If the directory is missing, every call
- * fails: its disk may not be mounted, and must not pass for an empty archive.
+ * A bucket that is stored in a directory, with files that only their owner can read. If the
+ * directory is missing, every call fails, because an unmounted disk must not be mistaken for an
+ * empty archive.
  */
 final class FolderBucket implements Bucket {
   private static final String UPLOAD = "rowan-upload-";
   private static final String PART = ".part";
   private static final String DEVICE = "unix:dev";
 
-  /** Bytes between two syncs. More at once would delay commits on the same disk. */
+  /**
+   * The number of bytes written between two syncs. Syncing more at a time would delay commits on
+   * the same disk.
+   */
   private static final long UNSYNCED_BYTES = 4L << 20;
 
   private static final FileAttribute<?> PRIVATE =
@@ -70,16 +74,16 @@ final class FolderBucket implements Bucket {
     try {
       Files.createLink(file, part);
     } catch (FileAlreadyExistsException e) {
-      // Another writer was first.
+      // Another writer created the file first.
     } catch (FileSystemException | UnsupportedOperationException e) {
-      // Some file systems have no hard links.
+      // Some file systems don't support hard links, so the file is moved instead.
       if (Files.notExists(file)) {
         Files.move(part, file);
       }
     }
   }
 
-  /** Gives a complete file its name. */
+  /** Publishes a completed temporary file under its final name. */
   private interface Naming {
     void name(Path part, Path file) throws IOException;
   }
@@ -111,7 +115,7 @@ final class FolderBucket implements Bucket {
     try {
       Files.createDirectory(folder, PRIVATE);
     } catch (FileAlreadyExistsException e) {
-      // Another writer was first.
+      // Another writer created the directory first.
     }
     sync(parent);
   }
@@ -189,7 +193,7 @@ final class FolderBucket implements Bucket {
       BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
       entries.add(new Entry(file.getFileName() + (found.isDirectory() ? "/" : ""), found.size()));
     } catch (NoSuchFileException e) {
-      // It was renamed or deleted meanwhile.
+      // The file was renamed or deleted after it was listed.
     }
   }
 
@@ -211,7 +215,7 @@ final class FolderBucket implements Bucket {
         Files.deleteIfExists(each);
       }
     } catch (DirectoryNotEmptyException e) {
-      // It stays for its other files.
+      // The directory is kept because it still contains other files.
     }
   }
 
@@ -243,7 +247,7 @@ final class FolderBucket implements Bucket {
   private static String reason(@Nullable IOException e) {
     return switch (e) {
       case AccessDeniedException _ ->
-          "user " + System.getProperty("user.name") + " lacks the permission";
+          "user " + System.getProperty("user.name") + " does not have permission";
       case FileSystemException failure when failure.getReason() != null -> failure.getReason();
       case null, default -> String.valueOf(e);
     };

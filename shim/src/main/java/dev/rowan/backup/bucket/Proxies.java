@@ -13,19 +13,23 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Chooses a request's proxy by {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}. */
+/**
+ * Chooses the proxy for a request according to {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code
+ * NO_PROXY}.
+ */
 record Proxies(Map<String, String> environment) {
 
   private static final int DEFAULT_PORT = 80;
   private static final Pattern NETWORK = Pattern.compile("(.+)/([0-9]{1,3})");
 
   /**
-   * Returns the proxy, with its port; empty for a direct connection.
+   * Returns the proxy's URL, including its port, or an empty result for a direct connection.
    *
-   * @throws UncheckedIOException if the variable is malformed
+   * @throws UncheckedIOException if the environment variable is malformed
    */
   Optional<URI> of(String scheme, String host, int port) {
-    // Earlier versions sent all requests through HTTP_PROXY.
+    // HTTP_PROXY is the fallback for compatibility with earlier versions, which sent all requests
+    // through it.
     String name = variable(scheme + "_proxy").isEmpty() ? "http_proxy" : scheme + "_proxy";
     String lower = host.toLowerCase(Locale.ROOT);
     boolean direct =
@@ -74,7 +78,7 @@ record Proxies(Map<String, String> environment) {
         return new URI("http", url.getUserInfo(), url.getHost(), port, null, null, null);
       }
     } catch (URISyntaxException e) {
-      // Rejected below, without the text, which may hold a password.
+      // The value is rejected below without being quoted, because it may contain a password.
     }
     throw new UncheckedIOException(
         new IOException(name.toUpperCase(Locale.ROOT) + " must be a URL like http://proxy:3128"));

@@ -8,7 +8,10 @@ import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.http.HttpStatusCode;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** The meaning of an error response. Servers with S3's API differ in their statuses and codes. */
+/**
+ * Interprets an S3 error response. S3-compatible servers differ in the statuses and error codes
+ * that they return.
+ */
 record S3Answer(int status, String code, String text) {
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
@@ -17,13 +20,14 @@ record S3Answer(int status, String code, String text) {
   private static final Set<String> BAD_CREDENTIALS =
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken");
 
-  /** Errors that pass, although their status blames the client. */
+  /** The error codes that are temporary, even though their HTTP status indicates a client error. */
   private static final Set<String> TEMPORARY_CODES =
       Set.of("SlowDown", "RequestTimeout", "OperationAborted", "TooManyRequests");
 
   /**
-   * R2 answers ObjectLockedByBucketPolicy, and Google RetentionPolicyNotMet or
-   * ObjectUnderActiveHold. Others use a general code, and name Object Lock or WORM in the text.
+   * Matches the errors for a locked object. R2 returns ObjectLockedByBucketPolicy, and Google
+   * returns RetentionPolicyNotMet or ObjectUnderActiveHold. Other servers use a generic code and
+   * mention Object Lock or WORM in the message.
    */
   private static final Pattern LOCK =
       Pattern.compile("(?i)object ?lock|\\bWORM\\b|RetentionPolicy|ActiveHold|immutab|MaxVersions");
@@ -47,13 +51,17 @@ record S3Answer(int status, String code, String text) {
   }
 
   /**
-   * Whether an object or an upload doesn't exist. Google answers a deletion so, and AWS doesn't.
+   * Returns whether the object or upload doesn't exist. Google returns this error for the deletion
+   * of a missing object, whereas AWS doesn't.
    */
   boolean isAbsent() {
     return status == HttpStatusCode.NOT_FOUND && !lacksBucket();
   }
 
-  /** Whether a conditional write has found the object, or another write of it. */
+  /**
+   * Returns whether a conditional write failed because the object already exists or is being
+   * written concurrently.
+   */
   boolean isTaken() {
     return status == CONFLICT || status == PRECONDITION_FAILED || kind() == Kind.LOCKED;
   }
@@ -69,7 +77,7 @@ record S3Answer(int status, String code, String text) {
   /**
    * Describes the error for an operator.
    *
-   * @param call the permission that the call needs, and its object
+   * @param call the permission that the call needs, and the object that it accesses
    */
   String explain(String call, String bucket) {
     String answer = " (" + (status + " " + code + " " + text).strip() + ")";

@@ -44,26 +44,33 @@ import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /**
- * A bucket in S3, or in a server with its API. Only this class, its answers and its HTTP client
- * load the AWS SDK.
+ * A bucket in S3 or on an S3-compatible server. Only this class, {@code S3Answer} and the HTTP
+ * client load the AWS SDK.
  */
 final class S3Bucket implements Bucket {
-  /** Larger objects are uploaded in parts of this size. */
+  /** The part size for multipart uploads, which are used for objects larger than this. */
   private static final long PART_BYTES = 16L << 20;
 
-  /** S3's limit of parts in one object. */
+  /** The maximum number of parts that S3 allows in one object. */
   private static final int PARTS_MAX = 10_000;
 
-  /** Ends an upload that the server stopped reading. One part then needs 0.5 Mbit/s. */
+  /**
+   * The time limit for one request, which aborts an upload that the server has stopped reading.
+   * Uploading one part within this limit requires 0.5 Mbit/s.
+   */
   private static final Duration REQUEST_MAX = Duration.ofMinutes(5);
 
   private static final int PARTIAL_CONTENT = 206;
 
-  // S3 compares an upload with this checksum. Buckets with Object Lock demand it.
+  // S3 verifies an upload against its MD5 checksum, and buckets with Object Lock require that
+  // checksum.
   @SuppressWarnings("deprecation")
   private static final HashFunction MD5 = Hashing.md5();
 
-  /** Calls in a row that a command repeats, each after the client's own retries and a pause. */
+  /**
+   * The maximum number of consecutive retries for a command-line tool. Each follows the SDK's own
+   * retries and a pause.
+   */
   private static final int THROTTLED_MAX = 10;
 
   private static final Duration THROTTLED_PAUSE = Duration.ofSeconds(2);
@@ -81,7 +88,7 @@ final class S3Bucket implements Bucket {
     this.encryption = config.kmsKeyId() == null ? null : ServerSideEncryption.AWS_KMS;
   }
 
-  /** Builds the client at the first call, because finding the region may block. */
+  /** Returns the client, building it on first use because resolving the region may block. */
   private synchronized S3Client client() throws IOException {
     S3Client built = client;
     if (built == null) {
@@ -97,7 +104,7 @@ final class S3Bucket implements Bucket {
                       .build())
               .httpClientBuilder(http())
               .overrideConfiguration(each -> each.apiCallAttemptTimeout(REQUEST_MAX))
-              // Other servers than AWS' reject the SDK's default checksums and chunks.
+              // Servers other than AWS reject the SDK's default checksums and chunked encoding.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(each -> each.chunkedEncodingEnabled(false))
@@ -107,7 +114,10 @@ final class S3Bucket implements Bucket {
     return built;
   }
 
-  /** With an endpoint of its own, the region of the machine means nothing. */
+  /**
+   * Resolves the region. With a custom endpoint, the region in which this host runs is irrelevant
+   * and is not looked up.
+   */
   private Region region() {
     AwsRegionProviderChain sources =
         config.endpoint() == null
@@ -135,9 +145,9 @@ final class S3Bucket implements Bucket {
   }
 
   /**
-   * Makes a call.
+   * Runs an S3 call, and translates its failures.
    *
-   * @param permission the one that the call needs, by its name in a policy
+   * @param permission the permission that the call needs, as it is named in an access policy
    */
   private <T> T call(String permission, String name, Call<T> call) throws BucketException {
     String key = config.prefix() + name;
@@ -190,12 +200,13 @@ final class S3Bucket implements Bucket {
     }
     String advice = "";
     if (error.contains("PKIX")) {
-      advice = ". Name the server's CA in --backup-s3-ca-file";
+      advice = ". Specify the server's CA with --backup-s3-ca-file";
     } else if (error.contains("UnknownHost") && !config.pathStyle()) {
-      advice = ". If the server has no host for each bucket, set --backup-s3-path-style";
+      advice = ". If the server does not have a host name for each bucket, set "
+          + "--backup-s3-path-style";
     }
     String server = config.endpoint() == null ? "S3" : config.endpoint().toString();
-    return "a call of " + server + " failed (" + what + "): " + error + advice;
+    return "a request to " + server + " failed (" + what + "): " + error + advice;
   }
 
   @Override
@@ -323,13 +334,17 @@ final class S3Bucket implements Bucket {
     return content;
   }
 
-  /** The SDK takes any document for an empty listing, also a server's list of its buckets. */
+  /**
+   * Checks that a response really is a listing of the bucket. The SDK parses any document as an
+   * empty listing, even a server's list of buckets.
+   */
   private void checkListing(ListObjectsV2Response page) throws BucketException {
-    // The alias of an access point is answered with the bucket's own name.
+    // For an access point alias, the response contains the bucket's real name instead of the alias.
     boolean alias = bucket.endsWith("-s3alias") || bucket.endsWith("--ol-s3");
     if (page.name() == null || !(alias || page.name().equals(bucket))) {
       throw new BucketException(
-          "the server's answer is no listing of the bucket %s. Check --backup-s3-endpoint%s"
+          ("the server's response is not a listing of the bucket %s. Check "
+              + "--backup-s3-endpoint%s")
               .formatted(bucket, config.pathStyle() ? "" : ", and set --backup-s3-path-style"),
           null);
     }
@@ -363,14 +378,17 @@ final class S3Bucket implements Bucket {
         });
   }
 
-  /** Deletes one object at a time: servers differ in the checksum that they demand for several. */
+  /**
+   * Deletes a single object. Batch deletes aren't used, because servers differ in the checksum that
+   * they require for them.
+   */
   @Override
   public void delete(String name) throws BucketException {
     remove(
         "DeleteObject", name, (s3, key) -> s3.deleteObject(each -> each.bucket(bucket).key(key)));
   }
 
-  /** Makes a call that has reached its goal if its subject doesn't exist. */
+  /** Runs a removal call, treating it as successful if the target doesn't exist. */
   private void remove(String permission, String name, Call<Object> removal) throws BucketException {
     try {
       var _ = call(permission, name, removal);

@@ -1,4 +1,4 @@
-/** Where an archive is stored: S3, or a directory. */
+/** The storage for an archive, which is either S3 or a directory. */
 @NullMarked
 package dev.rowan.backup.bucket;
 

@@ -27,30 +27,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The work of a continuous backup, in three steps that {@link Backups} repeats on a thread each.
- * {@link #archiveChanges} uploads a segment, and {@link #beat} a sign of life. {@link
- * #maintainGenerations} does whatever takes longer: snapshots, the retention and drills. None
- * throws: a failure goes to the {@link BackupStatus}.
+ * Performs a continuous backup in three steps, each of which {@link Backups} repeats on its own
+ * thread. {@link #archiveChanges} uploads a segment, and {@link #beat} uploads a heartbeat. {@link
+ * #maintainGenerations} does the long-running work: snapshots, retention and restore drills. None
+ * of these methods throws; failures are reported to the {@link BackupStatus}.
  */
 final class Archiver {
 
   private static final Logger log = LoggerFactory.getLogger(Archiver.class);
 
-  /** Time between two looks at the current generation, and between two attempts after a refusal. */
+  /**
+   * The interval between checks of the current generation, and the delay before retrying after a
+   * refusal.
+   */
   static final Duration FENCE_PERIOD = Duration.ofMinutes(1);
 
   private static final Duration RETENTION_PERIOD = Duration.ofHours(1);
 
-  /** Longest pause after a failure of the bucket. */
+  /** The maximum delay before retrying after a failed call to the bucket. */
   private static final Duration RETRY_MAX = Duration.ofSeconds(10);
 
-  /** After a failed upload, the pause is this many times as long as reading the store took. */
+  /**
+   * The delay after a failed snapshot upload, as a multiple of the time it took to read the store.
+   */
   private static final int SNAPSHOT_PAUSE_FACTOR = 10;
 
-  /** After so many intervals with uploads but without a check, a new generation begins. */
+  /**
+   * The number of consecutive intervals with successful uploads but failed checks after which a new
+   * generation is started.
+   */
   private static final int FAILED_CHECKS_MAX = 30;
 
-  /** A drill waits this many intervals after a start, so that there are segments to restore. */
+  /**
+   * The number of intervals between startup and the first drill, so that the drill has segments to
+   * restore.
+   */
   private static final int DRILL_AFTER_INTERVALS = 6;
 
   private final GenerationWriter.Shared shared;
@@ -69,34 +80,40 @@ final class Archiver {
   private final Due drill;
   private final Due fenceCheck;
 
-  /** The newest generation that is ready. Set by {@link #maintainGenerations}. */
+  /** The latest generation that is ready. Set by {@link #maintainGenerations}. */
   private volatile @Nullable GenerationWriter newest;
 
-  /** The generation that got the last segment. Guarded by this object. */
+  /** The generation to which the last segment was written. Guarded by this object. */
   private @Nullable GenerationWriter writing;
 
-  /** Checks in a row that could not read the bucket. Guarded by this object. */
+  /** The number of consecutive checks that could not read the bucket. Guarded by this object. */
   private int failedChecks;
 
-  /** The number of the last claim. Used by maintainGenerations. */
+  /** The number of this process's latest claim. Only accessed by maintainGenerations. */
   private long claimed;
 
-  /** Whether the wait for another writer was logged. Used by maintainGenerations. */
+  /**
+   * Whether the message about waiting for another writer has been logged. Only accessed by
+   * maintainGenerations.
+   */
   private boolean waited;
 
-  /** Whether the next retention repeats the last one. Used by maintainGenerations. */
+  /**
+   * Whether the next retention pass is a recheck after a deletion. Only accessed by
+   * maintainGenerations.
+   */
   private boolean rechecking;
 
-  /** Whether this process led at the last beat. Used by beat. */
+  /** Whether this process was the leader at the last heartbeat. Only accessed by beat. */
   private boolean led;
 
   private volatile boolean stopping;
   private final CompletableFuture<Void> examined = new CompletableFuture<>();
 
   /**
-   * Prepares the backup of a store that no client has written to yet.
+   * Prepares the backup of a store. It must be called before any client writes to the store.
    *
-   * @param writeSoon asks for a call of {@link #archiveChanges}. Must not block
+   * @param writeSoon requests a call to {@link #archiveChanges}; must not block
    */
   Archiver(
       Store store,
@@ -126,12 +143,15 @@ final class Archiver {
     return status;
   }
 
-  /** Completed once the store was first compared with the archive, or that was not possible. */
+  /**
+   * Returns a future that completes once the store has first been compared with the archive, or the
+   * comparison has turned out to be impossible.
+   */
   CompletableFuture<Void> examined() {
     return examined;
   }
 
-  /** The pause before a failed call of the bucket is repeated. */
+  /** Returns the delay before a failed call to the bucket is retried. */
   static Duration retryPause(BackupConfig config) {
     return config.interval().compareTo(RETRY_MAX) < 0 ? config.interval() : RETRY_MAX;
   }
@@ -144,7 +164,10 @@ final class Archiver {
     return outcome(task, work) == null;
   }
 
-  /** Reports a success or a failure. Returns the failure; null for none. */
+  /**
+   * Runs a task and reports its success or failure to the status. Returns the failure, or null on
+   * success.
+   */
   private @Nullable Exception outcome(BackupTask task, Work work) {
     Exception failure = failure(task, work);
     if (failure == null) {
@@ -153,7 +176,7 @@ final class Archiver {
     return failure;
   }
 
-  /** Reports a failure, but no success. */
+  /** Runs a task and reports only a failure to the status. Returns whether the task succeeded. */
   private boolean tried(BackupTask task, Work work) {
     return failure(task, work) == null;
   }
@@ -182,7 +205,8 @@ final class Archiver {
     if (writer == null || writer.isEnded()) {
       return true;
     }
-    // A former leader ends its generation with what it has. All of that is committed.
+    // A former leader finishes its generation with the changes that it has, all of which are
+    // committed.
     boolean last = !role.isLeading();
     boolean written = attempt(BackupTask.SEGMENT, () -> write(writer));
     if (last) {
@@ -191,7 +215,10 @@ final class Archiver {
     return written;
   }
 
-  /** Checks the generation between two segments, for intervals that exceed the checks' period. */
+  /**
+   * Checks the current generation between segments, which is needed if the backup interval is
+   * longer than the check period.
+   */
   synchronized void checkGeneration() {
     GenerationWriter writer = writing;
     if (writer != null && !writer.isEnded() && fenceCheck.isDue()) {
@@ -217,7 +244,7 @@ final class Archiver {
 
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
-      // Another instance may have taken the archive that this one has yielded.
+      // If this instance has yielded the archive, another instance may have claimed it since.
       boolean doubted = role.isLeading() && !heartbeat.isHolding();
       BucketException unchecked = doubted || fenceCheck.isDue() ? check(writer) : null;
       writer.write();
@@ -236,14 +263,14 @@ final class Archiver {
       log.atWarn()
           .addKeyValue("generation", writer.generation().name())
           .addKeyValue("revision", writer.archived().head().revision())
-          .log("changes were pruned before they were archived; a new generation begins");
+          .log("changes were pruned before they were archived; starting a new generation");
     }
   }
 
   /**
-   * Checks that a restore would still choose the generation, and find its objects.
+   * Checks that a restore would still choose this generation and find its objects.
    *
-   * @return the failure of a read, which must not stop uploads; otherwise null
+   * @return the exception if reading the bucket failed, which must not stop uploads; otherwise null
    */
   private @Nullable BucketException check(GenerationWriter writer) throws IOException {
     try {
@@ -260,16 +287,18 @@ final class Archiver {
     }
   }
 
-  /** Shows that this process still writes the archive. */
+  /** Uploads a heartbeat to show that this process is still writing the archive. */
   void beat() {
     if (stopping && !heartbeat.isHolding()) {
       return;
     }
-    // A former leader gets one period for its last segment, for which its disk may be stalled.
+    // A former leader gets one more heartbeat period to upload its last segment, because its disk
+    // may be stalled.
     boolean ledBefore = led;
     boolean leads = role.isLeading();
-    // An instance without its database can't learn that another one leads, so it yields too. It
-    // keeps showing that it runs, or a spare would restore during an outage of the database.
+    // An instance that can't reach its database can't find out that another instance has become the
+    // leader, so it also yields. It keeps sending heartbeats, because otherwise a spare would
+    // restore the archive during a database outage.
     led = leads && !(role.shared() && store.isStalled());
     Pulse.State state = led || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
     if (!leads && state == Pulse.State.YIELDED) {
@@ -285,7 +314,7 @@ final class Archiver {
     }
   }
 
-  /** Lets pruning continue if the store needs the space. Never blocks. */
+  /** Lets pruning continue if the store is close to its quota. Never blocks. */
   void yieldToQuota() {
     GenerationWriter writer = newest;
     if (writer != null && store.isNearQuota()) {
@@ -293,7 +322,7 @@ final class Archiver {
     }
   }
 
-  /** Does the long work that is due. */
+  /** Runs any long-running tasks that are due. */
   void maintainGenerations() {
     if (!tried(BackupTask.SNAPSHOT, fence::begin)) {
       return;
@@ -348,14 +377,15 @@ final class Archiver {
     }
     Point before = offer.end().newest();
     if (newest == null && before != null) {
-      // In a crash loop, the lag must not begin at 0 with each start.
+      // The lag starts from the latest archived point, so that a crash loop doesn't reset it to 0
+      // at every startup.
       status.lagAtLeast(Duration.between(before.time(), clocks.now()));
     }
     if (offer.writer() == Liveness.Verdict.UNKNOWN) {
       if (!waited) {
         log.atInfo()
             .addKeyValue("archive", archive)
-            .log("waiting to see whether the archive's last writer still runs");
+            .log("waiting to see whether the archive's last writer is still running");
       }
       waited = true;
       snapshot.after(shared.config().pulse());
@@ -364,12 +394,13 @@ final class Archiver {
     try {
       if (offer.writer() == Liveness.Verdict.SILENT) {
         throw new IOException(
-            archive + " takes no writes, so nothing shows whether its last writer runs");
+            archive + " does not accept writes, so it is impossible to tell whether its last writer"
+                + " is still running");
       }
       begin(offer);
       status.succeeded(BackupTask.SNAPSHOT);
     } catch (IOException e) {
-      // The bucket may be full.
+      // The bucket may be full, so expired generations are deleted to free space.
       if (!(e instanceof ArchiveException) && !stopping) {
         expire(offer.end().highest() + 1);
       }
@@ -381,7 +412,8 @@ final class Archiver {
     String name = fence.claim(offer);
     claimed = Generation.number(name);
     var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
-    // The files of an interrupted snapshot go first, so that a crash loop leaves at most one.
+    // The files of an interrupted snapshot are deleted first, so that a crash loop leaves at most
+    // one unfinished snapshot behind.
     var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
     PruningHold hold = store.holdPruning("backup", shared.holdMax());
     long began = clocks.millis();
@@ -395,14 +427,16 @@ final class Archiver {
       long bytes = taken.upload(archive);
       status.addUploaded(bytes);
       fence.check(name);
-      // Moments before this one may expire once it is old enough, so it must not be too early.
+      // The running time is recorded after the upload. It must not be too early, because earlier
+      // generations may expire once this one is old enough.
       Ready.Builder completed = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis());
       if (shared.hasOnlyExpired(taken.ready(), completed.getHead().getRevision())) {
         completed.setInheritedRevision(completed.getHead().getRevision());
       }
       Ready ready = completed.build();
       archive.put(name, ready);
-      // The old generation reaches past the snapshot, so that no revision lies between the two.
+      // The old generation is extended past the snapshot, so that no revision falls between the two
+      // generations.
       var _ = archiveChanges();
       takeOver(
           new GenerationWriter(shared, new Generation(name, true, ready, null), hold, began, bytes),
@@ -450,9 +484,9 @@ final class Archiver {
   }
 
   /**
-   * Deletes what has expired, and checks the rest.
+   * Deletes the expired generations and audits the remaining ones.
    *
-   * @param own as for {@link Expiry}
+   * @param own a generation number, as for {@link Expiry}
    */
   private void expire(long own) {
     retention.after(FENCE_PERIOD);
@@ -477,16 +511,20 @@ final class Archiver {
                   spared(passed),
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
               drills.deleteOld(archive.bucket(), expiry.kept());
-              // If the bucket failed, the audit has no result.
+              // If the bucket failed, the audit has no result, so it is retried sooner.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
-              // After a deletion, the checks run once more on what is left. MinIO keeps listing a
-              // deleted directory of a versioned bucket, so every pass may delete something.
+              // After a deletion, the checks run once more on the remaining generations. They are
+              // repeated only once, because MinIO keeps listing a deleted directory in a versioned
+              // bucket, so every pass may delete something.
               rechecking = !rechecking && expiry.kept().size() < before;
               retention.after(rechecking ? Duration.ZERO : pause);
             });
   }
 
-  /** The last generation that passed a drill, and the one that takes segments. */
+  /**
+   * Returns the generations that must be retained: the last one that passed a drill, and the one
+   * currently being written.
+   */
   private Set<String> spared(Drills.@Nullable Mark passed) {
     GenerationWriter writer = newest;
     return Stream.of(
@@ -497,22 +535,25 @@ final class Archiver {
 
   private void checkRunning() {
     if (stopping) {
-      throw new CancellationException("the server stops");
+      throw new CancellationException("the server is shutting down");
     }
   }
 
-  /** Ends a drill. Any thread. */
+  /** Starts the shutdown, which cancels a running drill. May be called from any thread. */
   void beginStop() {
     stopping = true;
   }
 
-  /** Whether a generation takes segments. */
+  /** Returns whether a generation is currently accepting segments. */
   boolean isWriting() {
     GenerationWriter writer = newest;
     return writer != null && !writer.isEnded();
   }
 
-  /** Uploads the last changes, and says that the archive is free. Returns whether it has them. */
+  /**
+   * Uploads the remaining changes and marks the archive as released. Returns whether all changes
+   * were archived.
+   */
   boolean finish() {
     stopping = true;
     boolean whole = archiveChanges() && (isWriting() || !role.isLeading());
@@ -521,7 +562,7 @@ final class Archiver {
     return whole;
   }
 
-  /** Releases the hold and the temporary file. */
+  /** Releases the pruning hold and the temporary file. */
   synchronized void end() {
     GenerationWriter writer = newest;
     if (writer != null) {

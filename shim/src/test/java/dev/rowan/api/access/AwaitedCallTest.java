@@ -29,7 +29,7 @@ class AwaitedCallTest {
       };
 
   @Test
-  void eventsAreDeliveredInTheirOrder() {
+  void eventsAreDeliveredInOrder() {
     call.onMessage("first");
     call.onMessage("second");
     assertThat(delivered).isEmpty();
@@ -40,9 +40,9 @@ class AwaitedCallTest {
     assertThat(delivered).containsExactly("first", "second", "in between", "complete");
   }
 
-  /** One thread may close a call within the process while another begins it. */
+  /** One thread may close an in-process call while another thread is starting it. */
   @Test
-  void eventsDoNotWaitForACallThatBegins() {
+  void eventDoesNotBlockWhileCallIsStarting() {
     call.begin(() -> {
       Thread other = Thread.ofPlatform().start(call::onComplete);
       try {

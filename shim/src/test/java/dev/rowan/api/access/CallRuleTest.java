@@ -34,7 +34,7 @@ class CallRuleTest {
           TakeoverGrpc.getServiceDescriptor());
 
   @Test
-  void theTableHasExactlyTheServedMethods() {
+  void tableListsExactlyTheServedMethods() {
     Set<String> methods = new TreeSet<>();
     for (ServiceDescriptor service : SERVICES) {
       service.getMethods().stream().map(MethodDescriptor::getFullMethodName).forEach(methods::add);
@@ -44,7 +44,7 @@ class CallRuleTest {
   }
 
   @Test
-  void methodsThatAreMissingFromTheTableAreForRoot() {
+  void unlistedMethodRequiresRootRole() {
     assertThat(CallRule.of("etcdserverpb.KV/Nothing")).isEqualTo(CallRule.ROOT);
   }
 }

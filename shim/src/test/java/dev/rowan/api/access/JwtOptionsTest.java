@@ -23,11 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** the options of JSON web tokens, and tokens that are signed with them. */
+/** Tests the options for JSON web tokens, and the tokens signed with those options. */
 class JwtOptionsTest {
   private static final Duration TTL = Duration.ofMinutes(5);
 
-  /** All RSA methods share one key pair, because generating it takes long. */
+  /** All RSA methods share one key pair, because generating a pair is slow. */
   private static KeyPair rsaPair;
 
   @TempDir Path folder;
@@ -85,7 +85,7 @@ class JwtOptionsTest {
       strings = {
         "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"
       })
-  void eachMethodWithAPairSignsAndVerifies(String method) throws Exception {
+  void everyAsymmetricMethodSignsAndVerifiesTokens(String method) throws Exception {
     KeyPair pair = pair(method);
     JwtKey both =
         key("sign-method", method, "pub-key", publicPem(pair), "priv-key", privatePem(pair));
@@ -103,7 +103,7 @@ class JwtOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"HS256", "HS384", "HS512"})
-  void eachMethodWithASecretSignsAndVerifies(String method) throws IOException {
+  void everyHmacMethodSignsAndVerifiesTokens(String method) throws IOException {
     Path secret = Files.write(folder.resolve("secret"), new byte[64]);
     JwtKey key = key("sign-method", method, "priv-key", secret.toString());
 
@@ -113,7 +113,7 @@ class JwtOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RS256", "EdDSA"})
-  void aPrivateKeyIsEnough(String method) throws Exception {
+  void privateKeyAloneIsSufficientForSigning(String method) throws Exception {
     KeyPair pair = pair(method);
     JwtKey one = key("sign-method", method, "priv-key", privatePem(pair));
     JwtKey other = key("sign-method", method, "pub-key", publicPem(pair));
@@ -122,9 +122,9 @@ class JwtOptionsTest {
         .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
   }
 
-  /** PKCS#8 is a frame around PKCS#1. */
+  /** PKCS#8 is a wrapper around PKCS#1, so the test unwraps a PKCS#8 key. */
   @Test
-  void theOlderFormsOfRsaKeysAreRead() throws Exception {
+  void rsaKeysInPkcs1FormatAreAccepted() throws Exception {
     KeyPair pair = pair("RS256");
     String secret = pem("RSA PRIVATE KEY", innermost(pair.getPrivate().getEncoded(), 2));
     byte[] bits = innermost(pair.getPublic().getEncoded(), 1);
@@ -136,10 +136,10 @@ class JwtOptionsTest {
         .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
   }
 
-  /** SEC1, as older versions of openssl write it. */
+  /** Older versions of OpenSSL write EC keys in the SEC1 format. */
   @ParameterizedTest
   @ValueSource(strings = {"ES256", "ES384", "ES512"})
-  void theOlderFormOfCurvesKeysIsRead(String method) throws Exception {
+  void ecKeysInSec1FormatAreAccepted(String method) throws Exception {
     KeyPair pair = pair(method);
     byte[] sec1 = innermost(pair.getPrivate().getEncoded(), 2);
     String secret = pem("EC PRIVATE KEY", sec1);
@@ -150,7 +150,7 @@ class JwtOptionsTest {
         .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
   }
 
-  /** The content of an element of a sequence, counted from 0. */
+  /** Returns the content of the element of a DER sequence at the given zero-based index. */
   private static byte[] innermost(byte[] der, int element) {
     int at = header(der, 0);
     for (int i = 0; i < element; i++) {
@@ -175,7 +175,7 @@ class JwtOptionsTest {
   }
 
   @Test
-  void whatIsWrongIsSaid() throws Exception {
+  void invalidOptionsAreRejectedWithDescriptiveErrors() throws Exception {
     String rsa = privatePem(pair("RS256"));
     String other = publicPem(newRsaPair());
     String curve = privatePem(pair("ES256"));
@@ -198,7 +198,7 @@ class JwtOptionsTest {
   }
 
   @Test
-  void aTokenThatEndedOrWasChangedIsNobodys() throws Exception {
+  void expiredTamperedOrForeignTokenIsRejected() throws Exception {
     KeyPair pair = pair("ES256");
     Map<String, String> options =
         Map.of("sign-method", "ES256", "priv-key", privatePem(pair), "pub-key", publicPem(pair));

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import org.junit.jupiter.api.Test;
 
-/** bcrypt as in etcd. */
+/** Tests that passwords are hashed with bcrypt as in etcd. */
 class PasswordsTest {
   private static final String BYTES_72 =
       "012345670123456701234567012345670123456701234567012345670123456701234567";
@@ -19,7 +19,7 @@ class PasswordsTest {
   }
 
   @Test
-  void aHashIsOfItsPasswordAlone() {
+  void hashMatchesOnlyItsOwnPassword() {
     ByteString hash = passwords.hash("secret");
 
     assertThat(hash.toStringUtf8()).startsWith("$2a$04$").hasSize(60);
@@ -30,12 +30,12 @@ class PasswordsTest {
   }
 
   @Test
-  void theEmptyPasswordIsOne() {
+  void emptyPasswordMatchesItsHash() {
     assertThat(Passwords.matches("", passwords.hash(""))).isTrue();
   }
 
   @Test
-  void seventyTwoBytesCount() {
+  void passwordsAreLimitedTo72SignificantBytes() {
     ByteString hash = passwords.hash(BYTES_72);
 
     assertThat(Passwords.matches(BYTES_72, hash)).isTrue();
@@ -48,9 +48,9 @@ class PasswordsTest {
         .isSameAs(EtcdError.PASSWORD_TOO_LONG.exception());
   }
 
-  /** libxcrypt created these hashes. */
+  /** These hashes were generated with libxcrypt. */
   @Test
-  void hashesOfOthersAreKnown() {
+  void hashesFromOtherBcryptImplementationsAreAccepted() {
     String umlaut = "$04$mysaltmysaltmysaltmysuHJBkBDCbtlr1egprifOw2fjxebgSECi";
     for (String version : new String[] {"$2a", "$2b", "$2y"}) {
       assertThat(Passwords.matches("p\u00e4ss", bytes(version + umlaut))).as(version).isTrue();
@@ -66,7 +66,7 @@ class PasswordsTest {
   }
 
   @Test
-  void whatIsNoHashMatchesNothing() {
+  void malformedHashMatchesNoPassword() {
     assertThat(Passwords.matches("", ByteString.EMPTY)).isFalse();
     assertThat(Passwords.matches("a", bytes("a"))).isFalse();
     assertThat(Passwords.matches("a", bytes("$2a$04$short"))).isFalse();

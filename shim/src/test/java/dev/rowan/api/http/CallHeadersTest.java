@@ -11,12 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** C-7 and H-6: the metadata and the timeout that a call gets from HTTP headers. */
+/** Tests how a call's metadata and timeout are derived from HTTP headers (C-7, H-6). */
 class CallHeadersTest {
   private final HttpHeaders http = new DefaultHttpHeaders();
 
   @Test
-  void theTokenIsToldWithAndWithoutBearer() throws StatusException {
+  void tokenIsForwardedWithOrWithoutBearerPrefix() throws StatusException {
     http.set("Authorization", "Bearer abc.7");
 
     assertThat(metadata("authorization")).isEqualTo("Bearer abc.7");
@@ -28,7 +28,7 @@ class CallHeadersTest {
   }
 
   @Test
-  void metadataIsToldWithoutItsPrefix() throws StatusException {
+  void metadataHeadersAreForwardedWithoutTheirPrefix() throws StatusException {
     http.set("Grpc-Metadata-HasLeader", "true");
     http.set("grpc-metadata-token", "mine");
     http.set("authorization", "other");
@@ -46,7 +46,7 @@ class CallHeadersTest {
   }
 
   @Test
-  void whatCannotBeMetadataIsLeftOut() throws StatusException {
+  void headersThatAreInvalidAsMetadataAreDropped() throws StatusException {
     http.set("Grpc-Metadata-Token", "\u00e9");
     http.set("Grpc-Metadata-", "x");
 
@@ -54,7 +54,7 @@ class CallHeadersTest {
   }
 
   @Test
-  void aTimeoutHasDigitsAndAUnit() throws StatusException {
+  void timeoutHeaderRequiresDigitsAndUnit() throws StatusException {
     http.set("Grpc-Timeout", "250m");
     assertThat(CallHeaders.of(http).timeout()).isEqualTo(Duration.ofMillis(250));
     http.set("Grpc-Timeout", "99999999H");
@@ -68,7 +68,7 @@ class CallHeadersTest {
   }
 
   @Test
-  void aBinaryHeaderIsBase64() {
+  void binaryHeaderWithInvalidBase64IsRejected() {
     http.set("Grpc-Metadata-x-bin", "***");
 
     assertThatThrownBy(() -> CallHeaders.of(http)).isInstanceOf(StatusException.class);

@@ -13,23 +13,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The sources of the console. */
+/** Checks the console's source files. */
 class ConsoleFilesTest {
   private static final Path FOLDER = Path.of("src/main/resources/dev/rowan/api/http/console");
   private static final int LINES_MAX = 400;
 
-  /** What a file of the console names, to be loaded with it. */
+  /** Matches a reference from one console file to another file that it loads. */
   private static final Pattern LOADED =
       Pattern.compile("(?:from '\\./|(?:src|href)=\")([^'\"#]+)['\"]");
 
-  /** Ways to turn text into markup or code. */
+  /** Matches the browser APIs that interpret text as markup or code. */
   private static final Pattern MARKUP =
       Pattern.compile(
           "innerHTML|outerHTML|insertAdjacentHTML|document\\.write|DOMParser|\\beval\\b|srcdoc"
               + "|new Function|setHTMLUnsafe|createContextualFragment");
 
   @Test
-  void eachFileIsServedAndLoaded() throws IOException {
+  void everyConsoleFileIsServedAndReferenced() throws IOException {
     Set<String> loaded = new TreeSet<>(Set.of("index.html"));
     for (String name : Console.FILES) {
       LOADED.matcher(text(name)).results().map(found -> found.group(1)).forEach(loaded::add);
@@ -43,14 +43,14 @@ class ConsoleFilesTest {
   }
 
   @Test
-  void textIsNeverMarkup() throws IOException {
+  void consoleNeverInterpretsTextAsMarkup() throws IOException {
     for (String name : Console.FILES) {
       assertThat(text(name)).as(name).doesNotContainPattern(MARKUP);
     }
   }
 
   @Test
-  void filesAreShort() throws IOException {
+  void consoleFilesStayWithinLineLimit() throws IOException {
     for (String name : Console.FILES) {
       List<String> lines = Files.readAllLines(FOLDER.resolve(name));
       assertThat(lines).as(name).hasSizeLessThanOrEqualTo(LINES_MAX);

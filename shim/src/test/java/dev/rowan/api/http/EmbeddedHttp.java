@@ -35,19 +35,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP connection without a socket. Everything runs on the test's thread, and time passes only
- * in {@link #pass}.
+ * An HTTP connection without a socket. Everything runs on the test's thread, and the clock only
+ * advances in {@link #pass}.
  */
 final class EmbeddedHttp implements AutoCloseable {
   static final int MESSAGE_BYTES_MAX = 100_000;
 
-  /** For how long a message of a stream may be incomplete. */
+  /** The time limit for receiving one complete message of a stream. */
   static final Duration MESSAGE_TIME_MAX = Duration.ofSeconds(20);
 
-  /** Linearizable reads: /readyz/linearizable_read is answered when the test runs one. */
+  /**
+   * The pending linearizable reads. A request for /readyz/linearizable_read gets its response when
+   * the test runs its read.
+   */
   final Queue<LinearizableRead> reads = new ArrayDeque<>();
 
-  /** What the connection gave to other threads; the test runs it. */
+  /** The tasks that the connection submitted to other threads. The test runs them explicitly. */
   final Queue<Runnable> elsewhere = new ArrayDeque<>();
 
   final Leases leases = new Leases();
@@ -87,18 +90,18 @@ final class EmbeddedHttp implements AutoCloseable {
         .serve(channel.pipeline());
   }
 
-  /** Sends a text and returns what the server sent since the last time. */
+  /** Sends a string and returns the server's output since the last read. */
   String send(String text) {
     channel.writeInbound(Unpooled.copiedBuffer(text, StandardCharsets.ISO_8859_1));
     return received();
   }
 
-  /** Sends a chunk of a body. */
+  /** Sends one chunk of a chunked request body. */
   String chunk(String text) {
     return send(Integer.toHexString(text.length()) + "\r\n" + text + "\r\n");
   }
 
-  /** Returns what the server sent since the last time. */
+  /** Returns the server's output since the last read. */
   String received() {
     channel.runPendingTasks();
     String text = sent.text.toString();
@@ -106,12 +109,12 @@ final class EmbeddedHttp implements AutoCloseable {
     return text;
   }
 
-  /** Lets the client take what is sent, or no longer. */
+  /** Makes the simulated client resume or stop reading the server's output. */
   void clientReads(boolean reads) {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, reads);
   }
 
-  /** Lets time pass. */
+  /** Advances the clock and runs the tasks that have become due. */
   EmbeddedHttp pass(Duration time) {
     channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS);
     channel.runPendingTasks();
@@ -124,8 +127,8 @@ final class EmbeddedHttp implements AutoCloseable {
   }
 
   /**
-   * Takes what is written before it reaches the channel, which would run waiting tasks in the
-   * middle of a write, as no event loop does.
+   * Captures writes before they reach the embedded channel, which would run pending tasks in the
+   * middle of a write, unlike a real event loop.
    */
   private static final class Sent extends ChannelOutboundHandlerAdapter {
     private final StringBuilder text = new StringBuilder();
@@ -156,19 +159,25 @@ final class EmbeddedHttp implements AutoCloseable {
     services.close();
   }
 
-  /** Keeps the calls that it receives, and answers only keepalives by itself. */
+  /**
+   * A fake lease service that records the calls it receives. It only responds to keepalives
+   * automatically.
+   */
   static final class Leases extends LeaseGrpc.LeaseImplBase {
     final Queue<StreamObserver<LeaseGrantResponse>> grants = new ArrayDeque<>();
     final List<Long> received = new ArrayList<>();
 
-    /** Whether keepalives are taken as they come; else the test requests each from the call. */
+    /**
+     * Whether keepalives are accepted as they arrive. If false, the test must request each
+     * keepalive from the call.
+     */
     boolean takesAll = true;
 
     boolean ended;
     boolean cancelled;
     private @Nullable ServerCallStreamObserver<LeaseKeepAliveResponse> keepAlives;
 
-    /** The latest stream of keepalives. */
+    /** Returns the most recent keepalive stream. */
     ServerCallStreamObserver<LeaseKeepAliveResponse> keepAlives() {
       return requireNonNull(keepAlives);
     }

@@ -8,14 +8,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** H-6: how bodies become messages of a call, and what ends the call. */
+/**
+ * Tests how request bodies are converted to the messages of a call, and what terminates the call
+ * (H-6).
+ */
 class GatewayExchangeTest {
   private static final String HEAD = " HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n";
   private static final String GRANT = "POST /v3/lease/grant" + HEAD;
   private static final String KEEP_ALIVE = "POST /v3/lease/keepalive" + HEAD + "\r\n";
   private static final String LAST = "0\r\n\r\n";
 
-  /** Too large for an event loop to read. */
+  /** A message that is too large to be parsed on the event loop. */
   private static final String LARGE =
       "{\"ID\":7,\"unknown\":\"" + "x".repeat(GatewayExchange.IN_PLACE_BYTES_MAX) + "\"}";
 
@@ -32,7 +35,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aCallOfOneMessageBeginsAtTheEndOfItsBody() {
+  void unaryCallStartsOnceBodyIsComplete() {
     http.send(GRANT + "\r\n");
     http.chunk("{\"ID\":");
     http.chunk("7}");
@@ -46,7 +49,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aCallOfOneMessageTakesTheFirstOfSeveral() {
+  void unaryCallUsesFirstObjectInBody() {
     http.send(GRANT + "\r\n");
     http.chunk("{\"ID\":7}{\"ID\":8} rest");
     http.send(LAST);
@@ -55,14 +58,14 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aCallOfOneMessageWithoutABodyTakesTheDefault() {
+  void unaryCallWithEmptyBodyUsesDefaultRequest() {
     http.send(GRANT + "\r\n" + LAST);
 
     assertThat(http.leases.received).containsExactly(0L);
   }
 
   @Test
-  void aBodyThatIsTooLargeIsReadToItsEndAndRejected() {
+  void oversizedBodyIsDrainedAndRejected() {
     http.send(GRANT + "\r\n");
     for (int i = 0; i < 10; i++) {
       assertThat(http.chunk("x".repeat(EmbeddedHttp.MESSAGE_BYTES_MAX))).isEmpty();
@@ -73,7 +76,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aLargeMessageIsReadOnAnotherThread() {
+  void largeMessageIsParsedOnAnotherThread() {
     http.send(GRANT + "\r\n");
     http.chunk(LARGE);
     http.send(LAST);
@@ -86,7 +89,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aCallThatTakesTooLongIsCancelled() {
+  void callIsCancelledWhenTimeoutExpires() {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n" + LAST);
     assertThat(http.leases.received).hasSize(1);
 
@@ -100,7 +103,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void theTimeOfACallEndsWhileItsBodyIsStillComing() {
+  void callTimesOutWhileBodyIsStillArriving() {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n");
     http.chunk("{\"ID\":");
 
@@ -114,7 +117,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aMessageThatIsReadTooLateIsNotSent() {
+  void messageParsedAfterTimeoutIsNotSent() {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n");
     http.chunk(LARGE);
     http.send(LAST);
@@ -128,7 +131,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void messagesOfAStreamWaitForALargeOneBeforeThem() {
+  void streamKeepsMessageOrderWhileLargeMessageIsParsed() {
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":6}" + LARGE + "{\"ID\":8}");
     http.send(LAST);
@@ -142,9 +145,9 @@ class GatewayExchangeTest {
     assertThat(http.leases.ended).isTrue();
   }
 
-  /** What the service does not take stays in the client's socket. */
+  /** Data that the service isn't ready for is not read, so it stays in the client's socket. */
   @Test
-  void messagesOfAStreamWaitForTheService() {
+  void streamMessagesAreHeldUntilServiceRequestsThem() {
     http.leases.takesAll = false;
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":6}{\"ID\":7}");
@@ -166,7 +169,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void answersOfAStreamWaitForTheClient() {
+  void streamResponsesAreHeldUntilClientReads() {
     http.send(KEEP_ALIVE);
     http.clientReads(false);
     assertThat(http.chunk("{\"ID\":7}")).isEmpty();
@@ -178,7 +181,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aStreamThatTheServiceEndsLosesTheRestOfItsBody() {
+  void restOfBodyIsDiscardedWhenServiceClosesStream() {
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":7}");
 
@@ -192,7 +195,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aStreamThatEndsWithinAMessageFails() {
+  void streamTruncatedInMiddleOfMessageFails() {
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":7}{\"ID\":");
 
@@ -204,7 +207,7 @@ class GatewayExchangeTest {
   }
 
   @Test
-  void aMessageOfAStreamMustBeCompleteInTime() {
+  void incompleteStreamMessageTimesOut() {
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":7}");
     http.pass(EmbeddedHttp.MESSAGE_TIME_MAX);

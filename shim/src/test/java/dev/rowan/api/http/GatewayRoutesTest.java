@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class GatewayRoutesTest {
-  /** The paths of the contract, in its groups. */
+  /** The paths that the contract lists, grouped by prefix. */
   private static final String[] PATHS = {
     "kv/ range put deleterange txn compaction lease/revoke lease/timetolive lease/leases",
     "lease/ grant revoke keepalive timetolive leases",
@@ -18,13 +18,13 @@ class GatewayRoutesTest {
     "auth/role/ add get list delete grant revoke",
     "lock/ lock unlock",
     "election/ campaign proclaim leader observe resign",
-    // Rowan's own.
+    // These paths are specific to Rowan.
     "history/ range changes manifests resources activity",
   };
 
-  /** H-5, and L-10's aliases; RangeStream has no path (KV-20). */
+  /** Covers the paths of H-5 and the aliases of L-10. RangeStream has no path (KV-20). */
   @Test
-  void pathsAreThoseOfTheContract() {
+  void gatewayPathsMatchTheContract() {
     Set<String> expected = new TreeSet<>(Set.of("/v3/watch"));
     for (String group : PATHS) {
       String[] words = group.split(" ", -1);

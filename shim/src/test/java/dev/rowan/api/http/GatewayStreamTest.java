@@ -27,7 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams whose messages are incomplete or late, over a socket and with a short time limit. */
+/**
+ * Tests streams with incomplete or delayed messages, using a real socket and a short time limit.
+ */
 class GatewayStreamTest {
   private static final Duration TIME = Duration.ofMillis(300);
 
@@ -78,7 +80,7 @@ class GatewayStreamTest {
   }
 
   @Test
-  void aMessageThatIsNotCompletedInTimeEndsItsStream() throws Exception {
+  void streamFailsWhenIncompleteMessageTimesOut() throws Exception {
     assertEndsForItsTime();
   }
 
@@ -94,12 +96,13 @@ class GatewayStreamTest {
   }
 
   @Test
-  void aStreamMayBeQuietBetweenMessages() throws Exception {
+  void streamDoesNotTimeOutWhileIdleBetweenMessages() throws Exception {
     try (var connection = new RawConnection(address)) {
       connection.send(
           "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
       connection.send(chunk("{\"ID\":")).send(chunk("7}")).readUntil("\"ID\":\"7\"}}\n\r\n");
-      // Meanwhile the time limit ends another connection's stream.
+      // Waiting for a stream on another connection to time out ensures that the time limit has
+      // elapsed.
       assertEndsForItsTime();
 
       connection.send(chunk("{\"ID\":8}")).readUntil("\"ID\":\"8\"}}\n\r\n");

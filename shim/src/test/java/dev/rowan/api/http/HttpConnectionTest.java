@@ -9,7 +9,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What follows what on an HTTP connection, and when it ends. */
+/**
+ * Tests the order of requests and responses on an HTTP connection, and when the connection closes.
+ */
 class HttpConnectionTest {
   private static final String GET = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
   private static final String HELD = "GET /readyz/linearizable_read HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -30,7 +32,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aRequestWaitsForTheAnswerBeforeIt() {
+  void pipelinedRequestWaitsForPreviousResponse() {
     assertThat(http.send(HELD + GET)).isEmpty();
     assertThat(http.reads).hasSize(1);
 
@@ -41,13 +43,13 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aTargetMayBeAWholeUrl() {
+  void absoluteUrlIsAcceptedAsRequestTarget() {
     assertThat(http.send("GET http://proxy.example/livez HTTP/1.1\r\nHost: a\r\n\r\n"))
         .startsWith("HTTP/1.1 200 OK");
   }
 
   @Test
-  void whatIsNotHttpIsRejectedAfterTheAnswerBeforeIt() {
+  void malformedRequestIsRejectedAfterPreviousResponse() {
     assertThat(http.send(HELD + "GARBAGE\r\n\r\n")).isEmpty();
 
     http.reads.remove().run();
@@ -56,7 +58,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aClientThatExpectsItMayGoOnWithItsBody() {
+  void expectHeaderGets100ContinueResponse() {
     String head =
         "POST /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n";
 
@@ -67,7 +69,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aConnectionWithoutARequestEnds() {
+  void connectionClosesIfNoRequestArrivesInTime() {
     http.pass(HttpConnection.HEAD_MAX.minus(MOMENT));
     assertThat(http.isOpen()).isTrue();
 
@@ -77,7 +79,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aConnectionMayWaitForItsNextRequestForAWhile() {
+  void idleConnectionStaysOpenUntilIdleTimeout() {
     http.send(GET);
     http.pass(HttpConnection.IDLE_MAX.minus(MOMENT));
     assertThat(http.send(GET)).startsWith("HTTP/1.1 200 OK");
@@ -88,7 +90,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aBodyMustBeCompleteInTime() {
+  void connectionClosesWhenRequestBodyTimesOut() {
     http.send("POST /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{");
     http.pass(HttpConnection.BODY_MAX.minus(MOMENT));
     assertThat(http.isOpen()).isTrue();
@@ -99,7 +101,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void answersAndBodiesOfStreamsMayTakeTheirTime() {
+  void slowResponsesAndStreamBodiesDoNotTimeOut() {
     http.send(HELD);
     http.pass(Duration.ofHours(1)).reads.remove().run();
     assertThat(http.received()).startsWith("HTTP/1.1 200 OK");
@@ -110,9 +112,11 @@ class HttpConnectionTest {
     assertThat(http.chunk("{\"ID\":7}")).contains("\"ID\":\"7\"");
   }
 
-  /** The rest of the body is read, so that the client sees the answer. */
+  /**
+   * The server reads the rest of the body before closing, so that the client receives the response.
+   */
   @Test
-  void anAnswerThatComesBeforeTheEndOfTheBodyEndsTheConnection() {
+  void earlyErrorResponseClosesConnectionAfterBodyIsDrained() {
     http.send(STREAM);
 
     assertThat(http.chunk("xyz")).startsWith("HTTP/1.1 400 ").containsIgnoringCase("close");
@@ -125,7 +129,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aRejectedBodyThatIsCompleteEndsTheConnectionAtOnce() {
+  void rejectingCompleteBodyClosesConnectionImmediately() {
     String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n";
 
     assertThat(http.send(head + "xyz")).startsWith("HTTP/1.1 400 ");
@@ -134,7 +138,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void theRestOfABodyIsReadForAWhileOnly() {
+  void drainingRejectedBodyStopsAfterTimeLimit() {
     http.send(STREAM);
     http.chunk("xyz");
     http.pass(Duration.ofSeconds(4));
@@ -146,14 +150,14 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aBrokenBodyIsRejectedUnlessTheAnswerHasBegun() {
+  void malformedChunkIsRejectedIfResponseHasNotStarted() {
     http.send(STREAM);
     assertThat(http.send("zz\r\n")).startsWith("HTTP/1.1 400 ");
     assertThat(http.leases.cancelled).isTrue();
   }
 
   @Test
-  void aBrokenBodyCutsAnAnswerThatHasBegun() {
+  void malformedChunkClosesConnectionIfResponseHasStarted() {
     http.send(STREAM);
     assertThat(http.chunk("{\"ID\":7}")).startsWith("HTTP/1.1 200 OK");
 
@@ -165,7 +169,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aStreamIsAnsweredWhileItsBodyComesAndTheConnectionGoesOn() {
+  void streamRespondsWhileBodyArrivesAndConnectionIsReused() {
     http.send(STREAM);
     assertThat(http.chunk("{\"ID\":7}")).contains("\r\ntransfer-encoding: chunked\r\n", "\"7\"");
     assertThat(http.chunk("{\"ID\":8}")).doesNotContain("HTTP/1.1").contains("\"8\"");
@@ -178,7 +182,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aStreamOverHttp10EndsWithItsConnection() {
+  void http10ConnectionClosesAtEndOfStream() {
     http.send("POST /v3/lease/keepalive HTTP/1.0\r\nContent-Length: 8\r\n");
     assertThat(http.send("Connection: keep-alive\r\n\r\n{\"ID\":7}"))
         .doesNotContain("chunked")
@@ -191,7 +195,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aClientOfHttp10MayKeepTheConnection() {
+  void http10KeepAliveKeepsConnectionOpen() {
     String get = "GET /livez HTTP/1.0\r\nConnection: keep-alive\r\n\r\n";
 
     assertThat(http.send(get)).contains("\r\nconnection: keep-alive\r\n");
@@ -199,7 +203,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aStopEndsAnIdleConnectionAtOnce() {
+  void shutdownClosesIdleConnectionImmediately() {
     http.send(GET);
 
     http.channel.pipeline().fireUserEventTriggered(new ClientPort.Drain());
@@ -208,7 +212,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aStopEndsABusyConnectionAfterItsAnswer() {
+  void shutdownClosesBusyConnectionAfterResponse() {
     http.send(HELD);
     http.channel.pipeline().fireUserEventTriggered(new ClientPort.Drain());
     assertThat(http.isOpen()).isTrue();
@@ -220,7 +224,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aClientThatLeavesEndsItsCall() {
+  void clientDisconnectCancelsCall() {
     http.send(STREAM);
 
     var _ = http.channel.close();

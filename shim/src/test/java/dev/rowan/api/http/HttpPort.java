@@ -12,7 +12,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 
-/** A port for tests that serve HTTP on it. */
+/** Opens a client port on which tests serve HTTP. */
 final class HttpPort {
   private HttpPort() {}
 

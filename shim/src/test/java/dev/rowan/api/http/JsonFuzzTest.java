@@ -17,7 +17,7 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Bodies of the JSON gateway, in any pieces. */
+/** Fuzzes the JSON gateway's parsing with request bodies that are split into arbitrary chunks. */
 class JsonFuzzTest extends FuzzContract {
   private static final int BYTES_MAX = 8 * 1024;
 
@@ -92,7 +92,10 @@ class JsonFuzzTest extends FuzzContract {
     }
   }
 
-  /** The objects of a body, and at the end whether it is incomplete or why it was rejected. */
+  /**
+   * Returns the objects in a body, followed by either a flag that says whether the body is
+   * incomplete or the status code with which it was rejected.
+   */
   private static List<Object> objects(byte[] body, Choices cuts) {
     List<Object> found = new ArrayList<>();
     BodyBudget budget = new BodyBudget(BYTES_MAX);

@@ -24,9 +24,9 @@ class JsonObjectsTest {
           "{\"b\":{\"c\":[{},{\"d\":\"\\u007d\"}]}}",
           "{\"é\":\"{\"}");
 
-  /** H-6: a body may hold several messages, and may arrive in any pieces. */
+  /** H-6: a body may contain several messages, and may be split into chunks at any position. */
   @Test
-  void objectsAreTheSameWhereverABodyIsCut() throws StatusException {
+  void sameObjectsAreFoundWhereverBodyIsSplit() throws StatusException {
     byte[] body = BODY.getBytes(StandardCharsets.UTF_8);
     for (int first = 0; first <= body.length; first++) {
       for (int second = first; second <= body.length; second++) {
@@ -43,7 +43,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void aStreamOfObjectsMayBeLongerThanOneMayBe() throws StatusException {
+  void streamMayExceedSizeLimitOfSingleObject() throws StatusException {
     var objects = new JsonObjects(64, new BodyBudget(1 << 20));
     List<String> found = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
@@ -53,9 +53,9 @@ class JsonObjectsTest {
     assertThat(found).hasSize(1000).endsWith("{\"n\":999}");
   }
 
-  /** The limit for all bodies together, whose clients are not authenticated yet. */
+  /** All request bodies share one limit, because their clients are not authenticated yet. */
   @Test
-  void whatAllHoldIsBoundedAndGivenBack() throws StatusException {
+  void sharedBudgetIsEnforcedAndReleasedOnClear() throws StatusException {
     var budget = new BodyBudget(10_000);
     var first = new JsonObjects(20_000, budget);
     var second = new JsonObjects(20_000, budget);
@@ -70,7 +70,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void anObjectOfTooManyValuesIsRejected() throws StatusException {
+  void objectWithTooManyValuesIsRejected() throws StatusException {
     var objects = new JsonObjects(1 << 20, new BodyBudget(1 << 21));
     String body = "{\"x\":[" + "{},".repeat(60_000) + "{}]}";
     objects.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
@@ -81,7 +81,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void anObjectThatDoesNotEndIsBounded() throws StatusException {
+  void unterminatedObjectIsRejectedAtSizeLimit() throws StatusException {
     var objects = new JsonObjects(5000, new BodyBudget(1 << 20));
     objects.add(Unpooled.wrappedBuffer(new byte[4000]));
 
@@ -91,7 +91,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void somethingElseThanAnObjectIsMalformed() throws StatusException {
+  void topLevelValueOtherThanObjectIsRejected() throws StatusException {
     for (String body : List.of("5", "null", "[]", "\"{}\"", "x", "{} }")) {
       var objects = new JsonObjects(100, new BodyBudget(1 << 20));
       objects.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
@@ -99,7 +99,7 @@ class JsonObjectsTest {
       assertThatThrownBy(
               () -> {
                 while (objects.next() != null) {
-                  // Reads up to the error.
+                  // Valid objects are skipped until the error is reached.
                 }
               })
           .as(body)
@@ -109,7 +109,7 @@ class JsonObjectsTest {
   }
 
   @Test
-  void anObjectThatBeganIsKnown() throws StatusException {
+  void partialObjectIsReportedAsIncomplete() throws StatusException {
     var objects = new JsonObjects(100, new BodyBudget(1 << 20));
     objects.add(Unpooled.copiedBuffer("{\"a\":1", StandardCharsets.UTF_8));
 

@@ -21,10 +21,10 @@ import io.grpc.StatusException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** H-6. */
+/** Tests the gateway's conversion between messages and JSON (H-6). */
 class JsonTest {
   @Test
-  void namesAreThoseOfTheProtoAndZeroesAreLeftOut() {
+  void outputUsesProtoFieldNamesAndOmitsDefaults() {
     var response =
         RangeResponse.newBuilder()
             .setHeader(ResponseHeader.newBuilder().setClusterId(-1).setRevision(7))
@@ -38,7 +38,7 @@ class JsonTest {
   }
 
   @Test
-  void largeNumbersAreWholeInBothDirections() throws StatusException {
+  void largeIntegersArePrintedAndParsedWithoutLoss() throws StatusException {
     assertThat(Json.print(DeleteRangeResponse.newBuilder().setDeleted(Long.MAX_VALUE).build()))
         .isEqualTo("{\"deleted\":\"9223372036854775807\"}");
     assertThat(parse("{\"revision\":9223372036854775807}").getRevision()).isEqualTo(Long.MAX_VALUE);
@@ -49,7 +49,7 @@ class JsonTest {
   }
 
   @Test
-  void enumsAreNamesAndMayBeNumbers() throws StatusException {
+  void enumsArePrintedAsNamesAndParsedFromNamesOrNumbers() throws StatusException {
     var deletion =
         WatchResponse.newBuilder()
             .addEvents(Event.newBuilder().setType(Event.EventType.DELETE))
@@ -63,7 +63,7 @@ class JsonTest {
   }
 
   @Test
-  void bothSpellingsAreReadAndUnknownFieldsIgnored() throws StatusException {
+  void parserAcceptsCamelAndSnakeCaseAndIgnoresUnknownFields() throws StatusException {
     assertThat(parse("{\"rangeEnd\":\"Yg==\",\"nothing\":{\"a\":[1]}}").getRangeEnd())
         .isEqualTo(ByteString.copyFromUtf8("b"));
     assertThat(parse("{\"range_end\":\"Yg==\"}").getRangeEnd())
@@ -73,7 +73,7 @@ class JsonTest {
   }
 
   @Test
-  void bytesAreBase64OfEitherAlphabetWithOrWithoutPadding() throws StatusException {
+  void bytesAcceptStandardAndUrlSafeBase64WithOptionalPadding() throws StatusException {
     ByteString bytes = ByteString.copyFrom(new byte[] {-1, -17});
     for (String text : List.of("/+8=", "/+8", "_-8=", "_-8")) {
       assertThat(parse("{\"key\":\"" + text + "\"}").getKey()).as(text).isEqualTo(bytes);
@@ -81,12 +81,12 @@ class JsonTest {
   }
 
   @Test
-  void nullIsTheDefault() throws StatusException {
+  void nullIsParsedAsDefaultValue() throws StatusException {
     assertThat(parse("{\"key\":null,\"limit\":null}")).isEqualTo(RangeRequest.getDefaultInstance());
   }
 
   @Test
-  void whatEtcdRejectsIsRejected() {
+  void invalidJsonIsRejectedAsInEtcd() {
     for (String json :
         List.of(
             "{\"key\":\"***\"}",
@@ -117,7 +117,7 @@ class JsonTest {
   }
 
   @Test
-  void whatIsNotUtf8IsRejected() {
+  void invalidUtf8IsRejected() {
     ByteString json =
         ByteString.copyFromUtf8("{\"x\":\"")
             .concat(ByteString.copyFrom(new byte[] {(byte) 0xff}))
@@ -128,7 +128,7 @@ class JsonTest {
   }
 
   @Test
-  void halfOfASurrogatePairIsRejected() throws StatusException {
+  void unpairedSurrogateIsRejected() throws StatusException {
     AuthUserAddRequest prototype = AuthUserAddRequest.getDefaultInstance();
 
     assertThatThrownBy(() -> message("{\"name\":\"a\\ud83d\"}", prototype))
@@ -139,7 +139,7 @@ class JsonTest {
   }
 
   @Test
-  void nestingIsBounded() {
+  void deeplyNestedJsonIsRejected() {
     String deep = "{\"x\":".repeat(100_000) + "1" + "}".repeat(100_000);
 
     assertThatThrownBy(() -> parse(deep)).isInstanceOf(StatusException.class);

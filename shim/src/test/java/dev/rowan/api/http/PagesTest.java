@@ -104,9 +104,9 @@ class PagesTest {
         .isEqualTo(OS.LINUX.isCurrentOs());
   }
 
-  /** H-2. */
+  /** Covers H-2. */
   @Test
-  void healthIsEtcds() throws Exception {
+  void healthResponseMatchesEtcd() throws Exception {
     HttpResponse<String> reply = send("GET", "/health");
 
     assertThat(reply.statusCode()).isEqualTo(200);
@@ -114,9 +114,11 @@ class PagesTest {
     assertThat(reply.body()).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
   }
 
-  /** H-2, H-3: NOSPACE makes the member unhealthy. Only CORRUPT makes it unready. */
+  /**
+   * H-2, H-3: a NOSPACE alarm makes /health fail, but only a CORRUPT alarm also makes /readyz fail.
+   */
   @Test
-  void alarmsMakeItUnhealthyUnlessTheyAreExcluded() throws Exception {
+  void alarmsFailHealthCheckUnlessExcluded() throws Exception {
     alarms = List.of(AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).build());
 
     assertThat(send("GET", "/health").statusCode()).isEqualTo(503);
@@ -147,7 +149,7 @@ class PagesTest {
 
   /** H-2, H-3: only linearizable reads need the database. */
   @Test
-  void aReadThatIsGivenUpMakesItUnhealthy() throws Exception {
+  void timedOutLinearizableReadFailsHealthCheck() throws Exception {
     gate = read -> read.reject(EtcdError.TIMED_OUT.exception());
 
     assertThat(send("GET", "/health").statusCode()).isEqualTo(503);
@@ -164,7 +166,7 @@ class PagesTest {
 
   /** H-2: alarms are reported first. Serializable reads need no leader. */
   @Test
-  void withoutALeaderItIsUnhealthy() throws Exception {
+  void memberWithoutLeaderIsUnhealthy() throws Exception {
     leadership.set(0, false);
 
     assertThat(send("GET", "/health").statusCode()).isEqualTo(503);
@@ -178,9 +180,9 @@ class PagesTest {
     assertThat(send("GET", "/health").body()).contains("ALARM NOSPACE");
   }
 
-  /** H-3. */
+  /** Covers H-3. */
   @Test
-  void aLearnerIsNotReady() throws Exception {
+  void learnerFailsReadinessCheck() throws Exception {
     leadership.set(2, true);
 
     assertThat(send("GET", "/readyz").statusCode()).isEqualTo(503);
@@ -190,9 +192,9 @@ class PagesTest {
     assertThat(send("GET", "/health").statusCode()).isEqualTo(200);
   }
 
-  /** H-7, H-8. */
+  /** Covers H-7 and H-8. */
   @Test
-  void metricsTellWhoLeads() throws Exception {
+  void metricsReportLeadershipState() throws Exception {
     leadership.register(metrics);
     leadership.set(2, true);
 
@@ -207,9 +209,9 @@ class PagesTest {
             "etcd_server_proposals_applied_total 5.0");
   }
 
-  /** H-3. */
+  /** Covers H-3. */
   @Test
-  void checksAreListedWhenAskedFor() throws Exception {
+  void verboseParameterListsIndividualChecks() throws Exception {
     assertThat(send("GET", "/livez").body()).isEqualTo("ok\n");
     assertThat(send("GET", "/livez?verbose").body()).isEqualTo("[+]serializable_read ok\nok\n");
     assertThat(send("GET", "/readyz?verbose").body().lines())
@@ -237,9 +239,9 @@ class PagesTest {
     assertThat(send("POST", "/metrics").statusCode()).isEqualTo(200);
   }
 
-  /** Each request is answered before the next one begins. */
+  /** The server responds to each request before it starts the next one. */
   @Test
-  void requestsThatComeTogetherAreAnsweredInOrder() throws Exception {
+  void pipelinedRequestsGetResponsesInOrder() throws Exception {
     String get = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
     String post = "POST /health HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nx\r\n\r\n";
     String last = "GET /nothing HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
@@ -253,9 +255,9 @@ class PagesTest {
     }
   }
 
-  /** Thousands of chunks that arrive at once must not overflow the stack. */
+  /** Thousands of chunks that arrive together must not overflow the stack. */
   @Test
-  void aBodyOfManyTinyChunksIsRead() throws Exception {
+  void bodyWithManyTinyChunksIsReadCompletely() throws Exception {
     String head = "POST /health HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
     try (var connection = new RawConnection(address())) {
       connection.send(head + "1\r\nx\r\n".repeat(100_000) + "0\r\n\r\n");
@@ -265,7 +267,7 @@ class PagesTest {
   }
 
   @Test
-  void whatIsTooLargeOrNotHttpIsAnsweredAndEndsTheConnection() throws Exception {
+  void oversizedOrMalformedRequestIsRejectedAndConnectionClosed() throws Exception {
     String large = "x".repeat(HttpPipeline.HEADERS_BYTES_MAX + 1);
     assertThat(answerTo("GET /livez HTTP/1.1\r\nHost: a\r\nX: " + large))
         .startsWith("HTTP/1.1 431 Request Header Fields Too Large\r\n");
@@ -278,14 +280,14 @@ class PagesTest {
   }
 
   @Test
-  void aConnectionOfHttp10EndsWithItsAnswer() throws Exception {
+  void http10ConnectionClosesAfterResponse() throws Exception {
     assertThat(answerTo("GET /livez HTTP/1.0\r\n\r\n"))
         .startsWith("HTTP/1.1 200 OK\r\n")
         .endsWith("ok\n");
   }
 
   @Test
-  void aPortInUseIsNamed() {
+  void listeningOnPortInUseFailsWithUrlInError() {
     URI taken = URI.create("http://127.0.0.1:" + address().getPort());
 
     assertThatThrownBy(() -> port.serve(List.of(taken), new HttpPipeline(Site.forMetrics(pages))))

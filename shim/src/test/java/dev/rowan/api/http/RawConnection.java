@@ -8,29 +8,29 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** A connection on which a test sends any bytes and sees every byte of the answer. */
+/** A socket connection on which a test can send arbitrary bytes and inspect the raw response. */
 public final class RawConnection implements AutoCloseable {
-  /** Far more than an answer takes, even on a busy machine. */
+  /** The read timeout, which is far longer than a response takes even on a busy host. */
   private static final int READ_MILLIS_MAX = 20_000;
 
   private final Socket socket;
   private final InputStream in;
 
-  /** Connects to a port of this machine. */
+  /** Connects to a port on the loopback address. */
   public RawConnection(InetSocketAddress address) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), address.getPort());
     socket.setSoTimeout(READ_MILLIS_MAX);
     in = new BufferedInputStream(socket.getInputStream());
   }
 
-  /** Sends a text without changes. */
+  /** Sends a string verbatim. */
   public RawConnection send(String text) throws IOException {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
     socket.getOutputStream().flush();
     return this;
   }
 
-  /** Reads until the text ends so, and returns all of it. */
+  /** Reads until the received text ends with {@code end}, and returns all of that text. */
   public String readUntil(String end) throws IOException {
     StringBuilder text = new StringBuilder();
     char last = end.charAt(end.length() - 1);

@@ -3,7 +3,7 @@ package dev.rowan.api.http;
 import dev.rowan.store.model.Leadership;
 import java.util.concurrent.CompletableFuture;
 
-/** Leadership that a test sets. This member leads at first. */
+/** A fake leadership state that tests can set. Initially, this member is the leader. */
 final class SettableLeadership implements Leadership {
   private volatile Place place = new Place(2, 1, false, 5, 5);
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The answers of a process that is still starting. */
+/** Tests the HTTP responses of a process that is still starting. */
 final class StartPagesTest {
   private final Metrics metrics = new Metrics("test");
   private final HealthMetrics checks = new HealthMetrics(metrics.registry());
@@ -47,7 +47,7 @@ final class StartPagesTest {
   }
 
   @Test
-  void itIsAliveAndNotReadyAndSaysWhy() throws Exception {
+  void startingProcessIsLiveButNotReadyAndReportsItsStage() throws Exception {
     starting.reached(Stage.DATABASE);
 
     assertThat(get("/livez")).startsWith("HTTP/1.1 200 OK").endsWith("ok\n");
@@ -73,7 +73,7 @@ final class StartPagesTest {
   }
 
   @Test
-  void theGatewayIsUnavailable() throws Exception {
+  void gatewayIsUnavailableDuringStartup() throws Exception {
     starting.reached(Stage.MEMBERS);
 
     assertThat(answerTo("POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n", "{}"))
@@ -82,7 +82,7 @@ final class StartPagesTest {
   }
 
   @Test
-  void anOpenConnectionGetsTheStoresPagesOnceThereIsOne() throws Exception {
+  void openConnectionSwitchesToRegularPagesAfterStartup() throws Exception {
     try (RawConnection connection = new RawConnection(address)) {
       String request = "GET /readyz HTTP/1.1\r\nHost: a\r\n\r\n";
       assertThat(connection.send(request).readUntil("[-]non_learner failed: loading the store\n"))
@@ -95,7 +95,7 @@ final class StartPagesTest {
   }
 
   @Test
-  void thePagesHaveTheSamePathsAsThoseOfAStore() {
+  void startupPagesHaveSamePathsAsRegularPages() {
     assertThat(starting.all()).containsOnlyKeys(pages().forMetrics().keySet());
   }
 

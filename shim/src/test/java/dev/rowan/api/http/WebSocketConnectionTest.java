@@ -7,7 +7,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** H-6: a call over a WebSocket, frame by frame. */
+/** Tests gateway calls over a WebSocket at the frame level (H-6). */
 class WebSocketConnectionTest {
   private static final int FINAL = 0x80;
   private static final int CONTINUATION = 0;
@@ -16,7 +16,7 @@ class WebSocketConnectionTest {
   private static final int PING = 9;
   private static final int PONG = 10;
 
-  /** Code 1000, a normal end. */
+  /** A close frame with status code 1000 (normal closure). */
   private static final String CLOSED = fromServer(CLOSE, "\u0003\u00e8Bye");
 
   private EmbeddedHttp http;
@@ -41,7 +41,7 @@ class WebSocketConnectionTest {
             + "\r\n\r\n");
   }
 
-  /** A frame of a client, masked with zeros. */
+  /** Builds a client frame with an all-zero masking key. */
   private static String frame(int type, String text) {
     return (char) type + "" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
   }
@@ -51,7 +51,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void eachMessageIsAnsweredWithOne() {
+  void eachRequestMessageGetsOneResponseMessage() {
     assertThat(upgrade("/v3/lease/keepalive", 13)).startsWith("HTTP/1.1 101 ");
 
     assertThat(http.send(frame(FINAL | TEXT, "{\"ID\":7}")))
@@ -70,7 +70,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void aClientThatClosesEndsItsCall() {
+  void closeFrameFromClientCancelsCall() {
     upgrade("/v3/lease/keepalive", 13);
 
     assertThat(http.send(frame(FINAL | CLOSE, ""))).isEqualTo(CLOSED);
@@ -80,7 +80,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void aClientThatIsGoneEndsItsCall() {
+  void clientDisconnectCancelsCall() {
     upgrade("/v3/lease/keepalive", 13);
 
     var _ = http.channel.close();
@@ -90,7 +90,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void theEndOfTheCallClosesTheWebSocket() {
+  void webSocketClosesWhenCallCompletes() {
     upgrade("/v3/lease/grant", 13);
     assertThat(http.send(frame(FINAL | TEXT, "{\"ID\":7}"))).isEmpty();
 
@@ -101,7 +101,7 @@ class WebSocketConnectionTest {
   }
 
   @Test
-  void anUnknownVersionIsRejectedAndTheConnectionGoesOn() {
+  void unsupportedVersionIsRejectedAndConnectionStaysOpen() {
     assertThat(upgrade("/v3/lease/keepalive", 99))
         .startsWith("HTTP/1.1 400 ")
         .contains("Sec-WebSocket-Version: 13");

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** EL-1 and EL-2. */
+/** Tests the Election service (EL-1, EL-2). */
 class ElectionServiceTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("e");
 
-  /** Large enough that some of them fill the connection's window. */
+  /** The size of a large value. Several such values fill the connection's flow-control window. */
   private static final int LARGE_BYTES = 512 * 1024;
 
   @TempDir Path folder;
@@ -44,7 +44,7 @@ class ElectionServiceTest {
   }
 
   @Test
-  void theNextCandidateLeadsWhenTheLeaderResigns() throws Exception {
+  void nextCandidateIsElectedWhenLeaderResigns() throws Exception {
     LeaderKey first = elected(campaign(1, "one"));
     var next = campaign(2, "two");
     server.awaitKeys("e/1", "e/2");
@@ -57,7 +57,7 @@ class ElectionServiceTest {
   }
 
   @Test
-  void aCandidateThatCancelsLeavesNoKey() throws Exception {
+  void cancellingCampaignDeletesCandidateKey() throws Exception {
     LeaderKey first = elected(campaign(1, "one"));
     var cancelled = campaign(2, "two");
     server.awaitKeys("e/1", "e/2");
@@ -71,7 +71,7 @@ class ElectionServiceTest {
   }
 
   @Test
-  void anObserverSeesLeadersAndWhatTheyProclaim() throws Exception {
+  void observerSeesNewLeadersAndProclaimedValues() throws Exception {
     Iterator<LeaderResponse> observed = election().observe(request());
     LeaderKey first = elected(campaign(1, "one"));
     assertThat(value(observed)).isEqualTo("one");
@@ -87,7 +87,7 @@ class ElectionServiceTest {
   }
 
   @Test
-  void anObserverThatReadsLateMissesNothing() throws Exception {
+  void slowObserverReceivesEveryProclaimedValue() throws Exception {
     LeaderKey leader = elected(campaign(1, "one"));
     Iterator<LeaderResponse> observed = election().observe(request());
     assertThat(value(observed)).isEqualTo("one");

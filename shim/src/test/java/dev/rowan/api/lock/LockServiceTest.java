@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** LK-1. */
+/** Tests the Lock service (LK-1). */
 class LockServiceTest {
   @TempDir Path folder;
   private RunningServer server;
@@ -42,7 +42,7 @@ class LockServiceTest {
   }
 
   @Test
-  void waitersGetTheLockInTheOrderInWhichTheyCame() throws Exception {
+  void waitersAcquireLockInArrivalOrder() throws Exception {
     server.grant(1000, 1, 2, 3);
     assertThat(key(lock(3))).isEqualTo("l/3");
     var second = lock(2);
@@ -60,7 +60,7 @@ class LockServiceTest {
   }
 
   @Test
-  void aWaiterThatCancelsLeavesNoKeyAndItsSuccessorWaitsForTheHolder() throws Exception {
+  void cancelledWaiterIsRemovedAndSuccessorWaitsForHolder() throws Exception {
     server.grant(1000, 1, 2, 3);
     assertThat(key(lock(1))).isEqualTo("l/1");
     var cancelled = lock(2);
@@ -77,7 +77,7 @@ class LockServiceTest {
   }
 
   @Test
-  void theLockGoesOnWhenItsHoldersLeaseExpires() throws Exception {
+  void lockPassesToNextWaiterWhenHolderLeaseExpires() throws Exception {
     server.grant(1, 1);
     server.grant(1000, 2);
     assertThat(key(lock(1))).isEqualTo("l/1");
@@ -87,7 +87,7 @@ class LockServiceTest {
   }
 
   @Test
-  void aWaiterWhoseLeaseExpiredIsRejectedInItsTurn() throws Exception {
+  void waiterWithExpiredLeaseIsRejectedWhenLockIsReleased() throws Exception {
     server.grant(1000, 1);
     server.grant(1, 2);
     assertThat(key(lock(1))).isEqualTo("l/1");
@@ -102,12 +102,12 @@ class LockServiceTest {
   }
 
   @Test
-  void aMissingLeaseIsRejected() {
+  void lockWithUnknownLeaseIsRejected() {
     assertRejected(lock(404), "etcdserver: requested lease not found");
   }
 
   @Test
-  void waitersAreAnsweredWhenTheServerStops() throws Exception {
+  void pendingLockCallFailsWhenServerStops() throws Exception {
     server.grant(1000, 1, 2);
     assertThat(key(lock(1))).isEqualTo("l/1");
     var waiter = lock(2);
@@ -120,7 +120,7 @@ class LockServiceTest {
   }
 
   @Test
-  void theCallersCredentialsDecide() throws Exception {
+  void lockIsAuthorizedWithCallerCredentials() throws Exception {
     server.grant(1000, 1);
     var auth = AuthGrpc.newBlockingStub(server.channel());
     var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());

@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A whole server over an empty SQLite file, and a client of it. */
+/** A complete server backed by an empty SQLite file, together with a client channel to it. */
 final class RunningServer implements AutoCloseable {
   static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
@@ -43,7 +43,7 @@ final class RunningServer implements AutoCloseable {
     server.close();
   }
 
-  /** Grants leases with these ids. */
+  /** Grants leases with the given ids. */
   void grant(long ttlSeconds, long... leaseIds) {
     for (long leaseId : leaseIds) {
       var grant = LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(ttlSeconds).build();
@@ -51,7 +51,7 @@ final class RunningServer implements AutoCloseable {
     }
   }
 
-  /** Waits until exactly these keys exist. */
+  /** Waits until the store contains exactly the given keys. */
   void awaitKeys(String... keys) {
     ByteString all = ByteString.copyFrom(new byte[1]);
     var range = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setKeysOnly(true).build();

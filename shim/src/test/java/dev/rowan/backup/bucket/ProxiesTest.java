@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ProxiesTest {
 
   @Test
-  void schemeChoosesTheVariable() {
+  void proxyVariableIsChosenByUrlScheme() {
     Proxies proxies =
         new Proxies(Map.of("HTTPS_PROXY", "secure:3128", "http_proxy", "http://u:p@plain"));
     assertThat(proxies.of("https", "s3.example", 443)).contains(URI.create("http://secure:3128"));
@@ -33,13 +33,13 @@ final class ProxiesTest {
         "10.0.0.0/8; 10.1.2.3; true",
         "10.0.0.0/8; 11.1.2.3; false"
       })
-  void noProxyNamesHostsDomainsAndNetworks(String noProxy, String host, boolean direct) {
+  void noProxyMatchesHostsDomainsAndNetworks(String noProxy, String host, boolean direct) {
     Proxies proxies = new Proxies(Map.of("HTTPS_PROXY", "http://proxy:1", "NO_PROXY", noProxy));
     assertThat(proxies.of("https", host, 443).isEmpty()).isEqualTo(direct);
   }
 
   @Test
-  void malformedVariableIsNamedWithoutItsPassword() {
+  void errorForMalformedProxyNamesVariableButHidesPassword() {
     Proxies proxies = new Proxies(Map.of("https_proxy", "socks5://u:s3cret@proxy"));
     assertThatThrownBy(() -> proxies.of("https", "a", 443))
         .hasMessageContaining("HTTPS_PROXY")
