@@ -55,7 +55,10 @@ import java.util.concurrent.locks.Condition;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the code may know, where it may wait, and how it is named and cut. */
+/**
+ * Enforces the architecture: which packages may depend on which, where code may block, and how
+ * classes are named.
+ */
 class ArchitectureTest {
   private static final JavaClasses ROWAN =
       new ClassFileImporter()
@@ -73,7 +76,7 @@ class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> GENERATED =
       resideInAPackage("dev.rowan.proto..");
 
-  /** It trains the class cache and isn't part of a server. */
+  /** The warm-up code, which trains the class cache and isn't part of a server. */
   private static final DescribedPredicate<JavaClass> OF_WARMUP =
       resideInAPackage("dev.rowan.cli.warmup");
 
@@ -81,7 +84,7 @@ class ArchitectureTest {
       List.of("Impl", "Manager", "Helper", "Helpers", "Util", "Utils");
 
   @Test
-  void noPackagesDependOnEachOther() {
+  void packageDependenciesHaveNoCycles() {
     slices()
         .matching("dev.rowan.(**)")
         .should()
@@ -89,9 +92,9 @@ class ArchitectureTest {
         .check(ROWAN.that(not(resideInAPackage("dev.rowan.migrations.."))));
   }
 
-  /** Of two groups, the one that docs/dev/ARCHITECTURE.md lists first may use the other. */
+  /** A group may depend only on the groups that are listed after it in docs/dev/ARCHITECTURE.md. */
   @Test
-  void eachGroupUsesOnlyThoseBelowIt() throws IOException {
+  void eachGroupDependsOnlyOnLowerGroups() throws IOException {
     List<String> groups = listed("Groups");
     try (Stream<Path> folders = Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan"))) {
       assertThat(folders.map(folder -> String.valueOf(folder.getFileName())))
@@ -102,7 +105,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void eachPackageOfTheStoreUsesOnlyThoseBelowIt() throws IOException {
+  void eachStorePackageDependsOnlyOnLowerPackages() throws IOException {
     List<String> order = listed("The store").stream().map(name -> "dev.rowan." + name).toList();
     assertThat(
             ROWAN.that(resideInAPackage("dev.rowan.store..")).stream()
@@ -113,9 +116,12 @@ class ArchitectureTest {
     assertOrder(order);
   }
 
-  /** Commands also read the history of a log that no store has opened. */
+  /**
+   * The history classes are exported because commands also read the history of a log that no store
+   * has opened.
+   */
   @Test
-  void theStoreKeepsItsPartsToItself() {
+  void storeInternalsAreNotUsedOutsideTheStore() {
     var exported =
         resideInAnyPackage(
                 "dev.rowan.store",
@@ -154,7 +160,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void theStoreKnowsNoPortFlagOrQuorum() {
+  void storeDoesNotDependOnNetworkServerOrQuorum() {
     noClasses()
         .that()
         .resideInAPackage("dev.rowan.store..")
@@ -169,9 +175,9 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** A program that embeds Rowan keeps its process. */
+  /** An application that embeds Rowan must stay in control of its own process. */
   @Test
-  void onlyTheCommandLineEndsTheProcessOrConfiguresLogging() {
+  void onlyCliExitsTheProcessOrConfiguresLogging() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
@@ -208,7 +214,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void dialectsKnowNothingOfEtcd() {
+  void dialectsDependOnNoModuleExceptSupport() {
     noClasses()
         .that(OF_DIALECTS)
         .should()
@@ -217,7 +223,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void supportKnowsNoOtherModule() {
+  void supportDependsOnNoOtherModule() {
     noClasses()
         .that(OF_SUPPORT)
         .should()
@@ -226,7 +232,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void raftKnowsNothingOfEtcd() {
+  void raftDependsOnNoModuleExceptProtoAndSupport() {
     noClasses()
         .that(OF_RAFT)
         .should()
@@ -234,9 +240,12 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** Others open members with RaftMembers, and need only the types of dev.rowan.raft besides. */
+  /**
+   * Other modules open members through RaftMembers, and otherwise need only the types in
+   * dev.rowan.raft.
+   */
   @Test
-  void raftKeepsItsPartsToItself() {
+  void raftInternalsAreNotUsedByOtherModules() {
     noClasses()
         .that(not(OF_RAFT))
         .should()
@@ -248,7 +257,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void thePortsKnowNothingOfRaft() {
+  void netPackageDoesNotDependOnRaft() {
     noClasses()
         .that()
         .resideInAPackage("dev.rowan.net..")
@@ -258,7 +267,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void onlyTracingKnowsOpenTelemetry() {
+  void onlyTracingDependsOnOpenTelemetry() {
     noClasses()
         .that(not(resideInAPackage("dev.rowan.telemetry.tracing")))
         .should()
@@ -267,9 +276,9 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** So a server without S3 loads nothing of the SDK. */
+  /** This ensures that a server without S3 doesn't load any of the SDK's classes. */
   @Test
-  void onlyTheS3BucketKnowsTheAwsSdk() {
+  void onlyS3ClassesDependOnAwsSdk() {
     noClasses()
         .that()
         .haveNameNotMatching(".*\\.(S3Bucket|S3Answer|AwsHttp)(\\$.*)?")
@@ -280,7 +289,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void onlyDialectsKnowSql() {
+  void onlyDialectsDependOnSqlLibraries() {
     noClasses()
         .that(not(OF_DIALECTS))
         .should()
@@ -297,9 +306,12 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** Except for a quorum's members and the replacement of kine, which both work on files. */
+  /**
+   * The exceptions are quorum members and the code that replaces kine, because both work directly
+   * on files.
+   */
   @Test
-  void theServerKnowsNoSingleDialect() {
+  void serverDoesNotDependOnSpecificDialect() {
     noClasses()
         .that(not(OF_DIALECTS))
         .and()
@@ -323,11 +335,11 @@ class ArchitectureTest {
   }
 
   /**
-   * These packages run on threads that may block; docs/dev/threads.md lists the threads. Event
-   * loops run the other ones.
+   * The listed packages run on threads that may block (see docs/dev/threads.md). All other packages
+   * run on event loops.
    */
   @Test
-  void theLogIsAskedOnlyWhereBlockingIsAllowed() {
+  void databaseIsQueriedOnlyWhereBlockingIsAllowed() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
@@ -363,7 +375,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void whatEventLoopsRunNeverWaits() {
+  void eventLoopCodeNeverBlocks() {
     noClasses()
         .that()
         .resideInAnyPackage(
@@ -416,9 +428,11 @@ class ArchitectureTest {
     };
   }
 
-  /** Pauses before something is tried or looked at again, on threads that nobody else needs. */
+  /**
+   * The listed classes sleep before they retry or poll, on threads that no other work depends on.
+   */
   @Test
-  void onlyRetriesSleep() {
+  void onlyRetryAndPollingCodeSleeps() {
     noClasses()
         .that(not(belongToAnyOf(ReadGate.class)))
         .and()
@@ -453,9 +467,12 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** Those of docs/dev/threads.md; the warm-up isn't part of a server. */
+  /**
+   * The allowed classes create the threads listed in docs/dev/threads.md. The warm-up is exempt
+   * because it isn't part of a server.
+   */
   @Test
-  void threadsAreMadeInFewPlaces() {
+  void onlyDesignatedClassesCreateThreads() {
     noClasses()
         .that(
             not(
@@ -499,7 +516,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void onlyTheProcessPrints() {
+  void onlyMainAndWarmupWriteToStdoutOrStderr() {
     noClasses()
         .that(not(belongToAnyOf(Main.class)))
         .and(not(OF_WARMUP))
@@ -511,14 +528,14 @@ class ArchitectureTest {
   }
 
   @Test
-  void namesSayWhatThingsAre() {
+  void classNamesHaveNoGenericSuffixes() {
     for (String ending : SHAPELESS) {
       classes().should().haveSimpleNameNotEndingWith(ending).check(ROWAN);
     }
   }
 
   @Test
-  void everyPackageSaysWhatIsNull() throws IOException {
+  void everyPackageIsNullMarked() throws IOException {
     Set<Path> packages = new TreeSet<>();
     for (Path source : Sources.main()) {
       packages.add(source.resolveSibling("package-info.java"));

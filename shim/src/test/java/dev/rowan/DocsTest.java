@@ -18,13 +18,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The documents say what the code says: names, numbers, links, commands. */
+/** Checks that the names, numbers, links and commands in the documentation match the code. */
 class DocsTest {
   private static final int README_LINES_MAX = 120;
   private static final int ARCHITECTURE_LINES_MAX = 150;
   private static final int DECISION_LINES_MAX = 40;
 
-  /** A class, with or without one of its members: at least one lower-case letter. */
+  /**
+   * Matches a class name, optionally followed by a member. The name must contain at least one
+   * lower-case letter.
+   */
   private static final Pattern CLASS =
       Pattern.compile("([A-Z][A-Za-z0-9]*[a-z][A-Za-z0-9]*)(?:\\.([A-Za-z]\\w*))?");
 
@@ -33,15 +36,20 @@ class DocsTest {
   private static final Pattern VALUE = Pattern.compile("([0-9,]+)(?: (ms|s|KiB|MiB))?");
   private static final Pattern BUILD = Pattern.compile("<version>([^<]+)</version>");
 
-  /** A file's name, an image or the chart's line with a version. */
+  /**
+   * Matches the version in a package's file name, in an image tag, or in the chart's appVersion.
+   */
   private static final Pattern PACKAGE =
       Pattern.compile("(?:\\browan[-:]|appVersion: )(\\d+\\.\\d+\\.\\d+(?:-[A-Z]+)?)");
 
-  /** A rule of docs/dev/contract.md, such as KV-55. Licences and algorithms have similar names. */
+  /**
+   * Matches a rule of docs/dev/contract.md, such as KV-55, but not the similar names of licences
+   * and algorithms.
+   */
   private static final Pattern RULE =
       Pattern.compile("\\b(?!BSD|GPL|SHA|UTF)([A-Z]{1,3}-[0-9]{1,2})\\b");
 
-  /** The id in front of the rule that it names. */
+  /** Matches the id at the start of a rule's definition. */
   private static final Pattern DEFINITION = Pattern.compile("(?m)^- \\*\\*([A-Z]+-[0-9]+) ");
 
   private static final Set<String> CHANGES =
@@ -76,7 +84,7 @@ class DocsTest {
   }
 
   @Test
-  void readmesTestCommandIsTheOneOfCi() throws IOException {
+  void testCommandInReadmeMatchesCi() throws IOException {
     List<String> readme =
         Documents.lines(Documents.README).stream()
             .filter(line -> line.startsWith("./mvnw"))
@@ -87,7 +95,7 @@ class DocsTest {
   }
 
   @Test
-  void linksLeadSomewhere() throws IOException {
+  void relativeLinksAndAnchorsResolve() throws IOException {
     for (Path document : Documents.all()) {
       for (String link : Documents.links(document)) {
         if (!link.startsWith("https://")) {
@@ -104,7 +112,7 @@ class DocsTest {
   }
 
   @Test
-  void namedClassesExist() throws IOException {
+  void classesMentionedInDocsExist() throws IOException {
     Map<String, String> known = new HashMap<>(Wire.read().names());
     for (Path source : Sources.all()) {
       known.merge(Sources.simpleName(source), Files.readString(source), String::concat);
@@ -125,7 +133,7 @@ class DocsTest {
   }
 
   @Test
-  void everyThreadOfOursIsListed() throws IOException {
+  void documentedThreadsMatchTheCode() throws IOException {
     Set<String> made = new TreeSet<>();
     for (Path source : Sources.main()) {
       made.addAll(Documents.groups(THREAD, Files.readString(source)));
@@ -143,13 +151,16 @@ class DocsTest {
         .allSatisfy(thread -> assertThat(made).anyMatch(name -> isThread(thread, name)));
   }
 
-  /** A listed name may go on with a number, or with what a pool names its threads. */
+  /**
+   * Returns whether a documented thread name matches a name in the code, allowing for a number or a
+   * thread pool's suffix.
+   */
   private static boolean isThread(String listed, String name) {
     return listed.matches(Pattern.quote(name) + "([-:][…0-9]+)?");
   }
 
   @Test
-  void limitsAreThoseOfTheCode() throws IOException, ReflectiveOperationException {
+  void documentedLimitsMatchTheCode() throws IOException, ReflectiveOperationException {
     Map<String, String> classes = new HashMap<>();
     for (Path source : Sources.main()) {
       classes.put(Sources.simpleName(source), Sources.qualifiedName(source));
@@ -181,9 +192,12 @@ class DocsTest {
     };
   }
 
-  /** So that the commands find the packages of this build, and the chart its image. */
+  /**
+   * The versions must match so that the documented commands find this build's packages, and the
+   * chart finds its image.
+   */
   @Test
-  void packagesHaveTheVersionOfTheBuild() throws IOException {
+  void documentedPackageVersionsMatchTheBuild() throws IOException {
     String build =
         Documents.groups(BUILD, Files.readString(Sources.ROOT.resolve("pom.xml"))).getFirst();
     List<String> named = new ArrayList<>();
@@ -197,9 +211,9 @@ class DocsTest {
     assertThat(named).hasSizeGreaterThan(8).containsOnly(build);
   }
 
-  /** Clients take their addresses from the member list, where 0.0.0.0 leads nowhere. */
+  /** Clients get their endpoints from the member list, and they can't connect to 0.0.0.0. */
   @Test
-  void serversOnAllAddressesAdvertiseOne() throws IOException {
+  void examplesWithWildcardListenAddressAdvertiseClientUrls() throws IOException {
     for (Path document : Documents.all()) {
       assertThat(Documents.lines(document))
           .as(document.toString())
@@ -209,7 +223,7 @@ class DocsTest {
   }
 
   @Test
-  void everyCallIsServed() throws IOException {
+  void everyEtcdRpcIsImplemented() throws IOException {
     Map<String, Set<String>> served = Wire.served();
 
     assertThat(Wire.read().calls())
@@ -222,7 +236,7 @@ class DocsTest {
   }
 
   @Test
-  void fieldsThatAreNotServedExist() throws IOException {
+  void fieldsDocumentedAsUnsupportedExistInEtcdApi() throws IOException {
     Map<String, List<String>> messages = Wire.read().messages();
     List<List<String>> rows = Documents.table(Documents.DEV.resolve("differences.md"), "API");
 
@@ -252,7 +266,7 @@ class DocsTest {
   }
 
   @Test
-  void changelogKeepsItsForm() throws IOException {
+  void changelogUsesStandardHeadings() throws IOException {
     List<String> lines = Documents.lines(Documents.CHANGELOG);
 
     assertThat(lines).startsWith("# Changelog").contains("## [Unreleased]");

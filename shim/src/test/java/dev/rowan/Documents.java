@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The project's documents, for tests that read them. */
+/** Gives tests access to the project's documentation files. */
 public final class Documents {
   static final Path README = Sources.ROOT.resolve("README.md");
   static final Path CHANGELOG = Sources.ROOT.resolve("CHANGELOG.md");
@@ -32,8 +32,8 @@ public final class Documents {
   private Documents() {}
 
   /**
-   * All that users and contributors read, in the directory of documents and beside what they are
-   * about.
+   * Returns all documents for users and contributors, both those under {@code docs} and those
+   * elsewhere in the repository.
    */
   static List<Path> all() throws IOException {
     List<Path> all =
@@ -52,7 +52,7 @@ public final class Documents {
     return all;
   }
 
-  /** What stands between backticks within a line. */
+  /** Returns the inline code spans of a document, ignoring fenced code blocks. */
   static List<String> code(Path document) throws IOException {
     return groups(CODE, FENCED.matcher(Files.readString(document)).replaceAll(""));
   }
@@ -61,7 +61,7 @@ public final class Documents {
     return groups(LINK, FENCED.matcher(Files.readString(document)).replaceAll(""));
   }
 
-  /** What links name after {@code #}, as GitHub makes it of headings. */
+  /** Returns the link anchors that GitHub generates from a document's headings. */
   static List<String> anchors(Path document) throws IOException {
     return groups(HEADING, Files.readString(document)).stream()
         .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w\\- ]", ""))
@@ -73,7 +73,7 @@ public final class Documents {
     return Files.readAllLines(document);
   }
 
-  /** The cells of the rows of all tables below a heading. */
+  /** Returns the rows of all tables under a heading, each as a list of cells. */
   public static List<List<String>> table(Path document, String heading) throws IOException {
     List<List<String>> rows = new ArrayList<>();
     boolean inside = false;
@@ -83,13 +83,13 @@ public final class Documents {
       } else if (inside && line.startsWith("| ")) {
         rows.add(Stream.of(line.substring(1).split("\\|")).map(String::strip).toList());
       } else if (inside && line.startsWith("|--")) {
-        rows.removeLast(); // the names of the columns
+        rows.removeLast(); // Drop the header row.
       }
     }
     return rows;
   }
 
-  /** The text below a heading, up to the next one of its level. */
+  /** Returns the text under a heading, up to the next heading of the same level. */
   public static String section(Path document, String heading) throws IOException {
     String text = Files.readString(document);
     int begin = text.indexOf("\n## " + heading + "\n");
@@ -97,7 +97,7 @@ public final class Documents {
     return text.substring(begin, end < 0 ? text.length() : end);
   }
 
-  /** A cell without its backticks. */
+  /** Removes the backticks from a table cell. */
   static String plain(String cell) {
     return cell.replace("`", "");
   }

@@ -22,14 +22,15 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * The documents quote what the server logs and answers, and alerts lead to sections of a page. The
- * metrics that they name are looked up at running servers, by the integration tests.
+ * Checks that the documentation quotes the server's log lines and errors correctly, and that each
+ * alert links to a section of the troubleshooting page. Metric names are checked by the integration
+ * tests, against running servers.
  */
 class OperationsTest {
   private static final Path PAGE = Documents.FOLDER.resolve("troubleshooting.md");
   private static final Path RULES = Sources.ROOT.resolve("charts/rowan/files/rules.yaml");
 
-  /** A text in the code, with the parts that it is added up of. */
+  /** Matches a string literal, including any literals that are concatenated to it. */
   private static final Pattern LITERAL =
       Pattern.compile(
           "\"([^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+"
@@ -37,17 +38,17 @@ class OperationsTest {
 
   private static final Pattern SEAM = Pattern.compile("\"\\s*\\+\\s*\"");
 
-  /** How a statement says the level of a log line. */
+  /** Matches the call that sets the level of a log statement. */
   private static final Pattern LEVEL =
       Pattern.compile("\\.(?:at)?([Dd]ebug|[Ii]nfo|[Ww]arn|[Ee]rror)\\(");
 
   private static final Pattern CONSTANT = Pattern.compile("String ([A-Z_]+) =\\s*$");
 
-  /** What a client is answered. */
+  /** Matches a quoted error message that is returned to clients. */
   private static final Pattern ERROR = Pattern.compile("(?<!`)\"((?:etcdserver|rowan): [^\"]+)\"");
 
   @Test
-  void logLinesAreThoseOfTheCode() throws IOException {
+  void documentedLogLinesExistInTheCode() throws IOException {
     Set<String> literals = literals();
     List<String> lines = new ArrayList<>();
     for (Path document : Documents.all()) {
@@ -66,14 +67,14 @@ class OperationsTest {
   }
 
   @Test
-  void logLinesHaveTheirLevels() throws IOException {
+  void documentedLogLevelsMatchTheCode() throws IOException {
     List<List<String>> rows = Documents.table(PAGE, "By log line");
 
     assertThat(rows).hasSizeGreaterThan(10);
     List<String> sources = new ArrayList<>();
     for (Path source : Sources.main()) {
       String joined = SEAM.matcher(Files.readString(source)).replaceAll("");
-      // The cases of a switch that chooses a text belong to one statement.
+      // Treat the cases of a switch that selects a message as a single statement.
       sources.add(joined.replaceAll(";(?=\\s+case )", ","));
     }
     for (List<String> row : rows) {
@@ -81,14 +82,14 @@ class OperationsTest {
         String line = quoted.replaceFirst("^\"", "").replaceFirst("\"$", "");
         String begin = line.split("…", 2)[0].strip();
         Set<String> levels = levels(sources, begin);
-        // The text of an exception, logged elsewhere.
+        // This text is an exception's message, which is logged elsewhere.
         boolean failure = line.startsWith("the member cannot go on with");
         assertThat(failure ? Set.of("fatal") : levels).as(line).containsExactly(row.get(1));
       }
     }
   }
 
-  /** The levels with which texts are logged that begin like this. */
+  /** Returns the levels at which messages with the given prefix are logged. */
   private static Set<String> levels(List<String> sources, String begin) {
     Set<String> levels = new HashSet<>();
     for (String code : sources) {
@@ -98,7 +99,7 @@ class OperationsTest {
         int logged = constant.find() ? code.indexOf("(" + constant.group(1) + ")") : at;
         String statement = statement(code, logged);
         List<String> said = Documents.groups(LEVEL, statement);
-        // One that is put together elsewhere has its level there.
+        // If the log statement is built elsewhere in the file, its level is set there.
         for (String level : said.isEmpty() ? Documents.groups(LEVEL, code) : said) {
           levels.add(statement.contains("FATAL") ? "fatal" : level.toLowerCase(Locale.ROOT));
         }
@@ -107,7 +108,7 @@ class OperationsTest {
     return levels;
   }
 
-  /** What stands before a place, in its statement. */
+  /** Returns the text from the start of the enclosing statement up to the given offset. */
   private static String statement(String code, int at) {
     return code.substring(Math.max(0, code.lastIndexOf(';', at)), at);
   }
@@ -123,7 +124,7 @@ class OperationsTest {
   }
 
   @Test
-  void errorsAreThoseOfTheCode() throws IOException {
+  void documentedErrorsExistInTheCode() throws IOException {
     Set<String> known =
         Stream.of(EtcdError.values()).map(EtcdError::text).collect(Collectors.toSet());
 
@@ -136,7 +137,7 @@ class OperationsTest {
   }
 
   @Test
-  void alertsLeadToASection() throws IOException {
+  void everyAlertLinksToTroubleshootingSection() throws IOException {
     String index = Documents.section(PAGE, "By alert");
     List<String> names = new ArrayList<>();
     for (Object alert : alerts()) {

@@ -7,9 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The project's own Java files, for tests that read them. */
+/** Gives tests access to the project's Java source files. */
 final class Sources {
-  /** The project's directory: tests run in their module's. */
+  /**
+   * The project's root directory, which is the parent of the module directory that tests run in.
+   */
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   private static final List<String> MODULES =
@@ -26,12 +28,12 @@ final class Sources {
 
   private Sources() {}
 
-  /** Those of the server and of what it is made of. */
+  /** Returns the main source files of all modules. */
   static List<Path> main() throws IOException {
     return files("src/main/java");
   }
 
-  /** Those and the tests'. */
+  /** Returns the main and test source files of all modules. */
   static List<Path> all() throws IOException {
     List<Path> all = new ArrayList<>(main());
     all.addAll(files("src/test/java"));
@@ -51,13 +53,16 @@ final class Sources {
     return found;
   }
 
-  /** A source file's class: {@code Sequencer}. */
+  /** Returns the simple class name of a source file, such as {@code Sequencer}. */
   static String simpleName(Path source) {
     String name = source.getFileName().toString();
     return name.substring(0, name.length() - ".java".length());
   }
 
-  /** A source file's class with its package: {@code dev.rowan.store.commit.Sequencer}. */
+  /**
+   * Returns the qualified class name of a source file, such as {@code
+   * dev.rowan.store.commit.Sequencer}.
+   */
   static String qualifiedName(Path source) {
     String path = source.toString();
     String inFolder = path.substring(path.indexOf("/java/") + "/java/".length());

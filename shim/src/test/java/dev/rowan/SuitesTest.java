@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Every test of every module runs in one suite, and depends on neither luck nor a pause. */
+/**
+ * Checks that every test in every module belongs to exactly one suite, and that no test relies on
+ * unseeded randomness or on sleeping.
+ */
 final class SuitesTest {
   private static final Pattern TEST_METHOD =
       Pattern.compile("(?m)^  @(Test|ParameterizedTest|RepeatedTest|TestFactory|Nested)\\b");
@@ -25,7 +28,7 @@ final class SuitesTest {
   private static final Pattern SUITE_OF_CLASS = Pattern.compile("(?m)^@Suite\\.(?!Seeds)(\\w+)");
   private static final Pattern SUITE_OF_METHOD = Pattern.compile("(?m)^ +@Suite\\.(?!Seeds)(\\w+)");
 
-  /** The text of each test source, by its path in the project. */
+  /** The contents of each test source file, keyed by its path within the project. */
   private static final Map<String, String> SOURCES = new TreeMap<>();
 
   @BeforeAll
@@ -38,7 +41,7 @@ final class SuitesTest {
     }
   }
 
-  /** Maven finds tests by their names, and runs integration tests in one module. */
+  /** Maven finds tests by their class names, and runs integration tests in only one module. */
   @Test
   void everyTestClassBelongsToOneSuite() {
     List<String> classes =
@@ -71,9 +74,12 @@ final class SuitesTest {
             .anyMatch(path -> hasTests(SOURCES.get(path)));
   }
 
-  /** Tags add up. So a method can't run earlier than its class, and a superclass has no suite. */
+  /**
+   * Tags are cumulative, so a method can't run in an earlier suite than its class, and a superclass
+   * must not declare a suite.
+   */
   @Test
-  void noTagContradictsAnother() {
+  void suiteTagsDoNotConflict() {
     SOURCES.forEach((path, source) -> {
       List<String> ofClass = Documents.groups(SUITE_OF_CLASS, source);
       List<String> ofMethods = Documents.groups(SUITE_OF_METHOD, source);
@@ -89,7 +95,7 @@ final class SuitesTest {
   }
 
   @Test
-  void scriptAndManualKnowEveryArea() throws IOException {
+  void ciScriptAndManualListEveryTestArea() throws IOException {
     List<String> areas =
         Stream.of(Suite.class.getClasses())
             .flatMap(suite -> Stream.of(suite.getAnnotationsByType(Tag.class)))
@@ -108,9 +114,12 @@ final class SuitesTest {
         .containsExactlyInAnyOrderElementsOf(areas);
   }
 
-  /** The exceptions are a slow disk, a slow network and a client's pause before a retry. */
+  /**
+   * The allowed exceptions simulate a slow disk, a slow network, and a client's backoff before a
+   * retry.
+   */
   @Test
-  void testsAwaitConditionsAndNotTheClock() {
+  void testsWaitForConditionsInsteadOfSleeping() {
     assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
         .containsExactlyInAnyOrder(
             "FaultyCalls.java", "Faults.java", "TcpProxy.java", "SlowLink.java", "Caller.java");
@@ -129,7 +138,7 @@ final class SuitesTest {
         .isEmpty();
   }
 
-  /** The names of the files in which a pattern occurs. */
+  /** Returns the names of the test files that contain a match for the pattern. */
   private static List<String> matching(String regex) {
     Pattern pattern = Pattern.compile(regex);
     return SOURCES.keySet().stream()

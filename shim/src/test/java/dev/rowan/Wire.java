@@ -15,15 +15,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The table of etcd's API, and what of it the code serves.
+ * The messages and RPCs of etcd's API, read from a table, with a way to find out which RPCs Rowan
+ * implements.
  *
- * @param messages the fields of each message, by its whole name
- * @param calls as they stand on the wire: {@code etcdserverpb.KV/Range}
+ * @param messages the fields of each message, keyed by its fully qualified name
+ * @param calls the RPC names as they appear on the wire, such as {@code etcdserverpb.KV/Range}
  */
 record Wire(Map<String, List<String>> messages, List<String> calls) {
   private static final Path TABLE = Sources.ROOT.resolve("proto/src/test/resources/etcd-wire.tsv");
 
-  /** A class that implements a service, or replaces the generated binding of one method. */
+  /**
+   * Matches a class that implements a service. The next pattern matches code that replaces the
+   * generated binding of a single method.
+   */
   private static final Pattern SERVICE = Pattern.compile("extends (\\w+)Grpc\\.\\w+ImplBase");
 
   private static final Pattern BOUND = Pattern.compile("\\b(\\w+)Grpc\\.get(\\w+)Method\\(\\)");
@@ -47,7 +51,10 @@ record Wire(Map<String, List<String>> messages, List<String> calls) {
     return new Wire(messages, calls);
   }
 
-  /** The simple name of each message, service and method, with what may follow it after a dot. */
+  /**
+   * Maps the simple name of each message, service and method to the member names that may follow it
+   * after a dot.
+   */
   Map<String, String> names() {
     Map<String, String> names = new HashMap<>();
     messages.forEach((name, fields) ->
@@ -60,7 +67,7 @@ record Wire(Map<String, List<String>> messages, List<String> calls) {
     return names;
   }
 
-  /** The methods that each service of ours implements. */
+  /** Returns the methods that Rowan implements, keyed by service. */
   static Map<String, Set<String>> served() throws IOException {
     Map<String, Set<String>> served = new HashMap<>();
     for (Path source : Sources.main()) {

@@ -14,7 +14,10 @@ import java.util.stream.Stream;
  * keep a directory {@code raft/snapshots}.
  */
 public final class OwnFiles {
-  /** Snapshots, and the files that the state machine keeps next to an open snapshot. */
+  /**
+   * Matches the names of snapshots, and of the files that the state machine creates next to an open
+   * snapshot.
+   */
   private static final Pattern SNAPSHOT =
       Pattern.compile(
           "((to|from)-\\d+|received-\\d+-\\d+)(\\.members(\\.new)?|\\.lock|-journal|-wal|-shm)?");
@@ -22,9 +25,10 @@ public final class OwnFiles {
   private OwnFiles() {}
 
   /**
-   * Rejects a directory that names no member yet and holds data. Changes nothing.
+   * Rejects a directory that doesn't belong to a member yet but already contains data. Doesn't
+   * modify the directory.
    *
-   * @param folder need not exist
+   * @param folder the directory to check, which need not exist
    */
   public static void checkUnused(Path folder) throws RaftException.WrongFolder, IOException {
     if (!Files.exists(folder, LinkOption.NOFOLLOW_LINKS)) {
@@ -32,30 +36,36 @@ public final class OwnFiles {
     }
     if (!Files.isDirectory(folder)) {
       throw new RaftException.WrongFolder(
-          folder + " is not a directory; it was left as it is. Name another data directory");
+          folder + " is not a directory; it was left unchanged. Specify another data directory");
     }
     for (Path file : list(folder)) {
       boolean harmless =
           switch (String.valueOf(file.getFileName())) {
-            // The directory is the root of a volume.
+            // This entry exists if the directory is the root of a volume.
             case "lost+found" -> true;
-            // A first start was interrupted, or an operator has prepared the directories.
+            // These directories exist if the first startup was interrupted, or if an operator
+            // created them in advance.
             case "log", "snapshots" -> Files.isDirectory(file) && list(file).isEmpty();
             case "member.new" -> IdentityFile.isUnfinished(file);
             default -> false;
           };
       if (!harmless) {
         throw new RaftException.WrongFolder(
-            ("%s may be another program's: it holds %s, but the file %s is missing. It was left as"
-                    + " it is. Move it away, or name another data directory")
+            ("%s may belong to another program: it contains %s, but the file %s is "
+                + "missing. It was left unchanged. Move it away, or specify another data "
+                + "directory")
                 .formatted(folder, file.getFileName(), folder.resolve("member")));
       }
     }
   }
 
-  /** Deletes a member's snapshots, and nothing else. Creates the directory if it is missing. */
+  /**
+   * Deletes a member's snapshots, leaving any other files in place. Creates the directory if it is
+   * missing.
+   */
   static void deleteSnapshots(Path folder) throws IOException {
-    // A link leads out of the member's directory, where a name proves nothing.
+    // A symbolic link is not followed, because outside the member's directory a matching name
+    // doesn't prove that the file is ours.
     if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
       for (Path file : list(folder)) {
         if (SNAPSHOT.matcher(String.valueOf(file.getFileName())).matches()

@@ -18,7 +18,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
-/** Converts members between Ratis' types and ours. */
+/** Converts members between Ratis' types and Rowan's. */
 public final class Peers {
   private static final int HEX = 16;
 
@@ -63,7 +63,7 @@ public final class Peers {
         .toList();
   }
 
-  /** Joins voters and learners, ordered by their unsigned ids. */
+  /** Returns the voters and learners in one list, ordered by their unsigned ids. */
   public static List<Peer> of(Collection<RaftPeer> voters, Collection<RaftPeer> learners) {
     List<Peer> peers = new ArrayList<>();
     voters.forEach(peer -> peers.add(of(peer.getRaftPeerProto(), Peer.Role.VOTER)));
@@ -71,7 +71,7 @@ public final class Peers {
     return sorted(peers);
   }
 
-  /** An entry that makes these members the only ones. */
+  /** Returns a configuration entry that sets the membership to exactly the given peers. */
   public static LogEntryProto entry(LogPosition position, List<Peer> peers) {
     RaftConfigurationProto.Builder members = RaftConfigurationProto.newBuilder();
     of(peers, Peer.Role.VOTER, 0).forEach(peer -> members.addPeers(peer.getRaftPeerProto()));
@@ -94,7 +94,7 @@ public final class Peers {
     return sorted(peers);
   }
 
-  /** All members of an entry, old ones first. */
+  /** Returns the members of both the old and the new configuration, with the old ones first. */
   public static List<Peer> ofOldAndNew(RaftConfigurationProto configuration) {
     List<Peer> peers = new ArrayList<>();
     configuration.getOldPeersList().forEach(peer -> peers.add(of(peer, Peer.Role.VOTER)));

@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's directory. Before Ratis starts, checks that the directory belongs to the member, and aligns
- * the log with the state machine.
+ * A member's Raft directory. Before Ratis starts, this class checks that the directory belongs to
+ * the member, and aligns the log with the state machine.
  *
  * <pre>
- * member             ids of the cluster and the member, and whether a log was begun: so a lost log
- *                    is noticed, and not begun again
- * snapshots/         snapshots on their way between members. Each start deletes them, after the
- *                    state machine has installed a received one
+ * member             the cluster and member ids, and whether a log was ever created, so that a
+ *                    lost log is detected instead of being recreated
+ * snapshots/         snapshots in transit between members. They are deleted at startup, after the
+ *                    state machine has installed any received snapshot
  * log/UUID/current/  Ratis' files: log_S-E and log_inprogress_S, the entries from S to E; raft-meta,
- *                    the term and the vote; raft-meta.conf, the newest committed members
+ *                    the term and the vote; raft-meta.conf, the latest committed membership
  * </pre>
  */
 public final class RaftFolder {
@@ -53,15 +53,15 @@ public final class RaftFolder {
   }
 
   /**
-   * Reads the cluster and the member that a directory belongs to.
+   * Returns the identity of the cluster and the member that a directory belongs to.
    *
-   * @return null if the directory has no member yet
+   * @return null if the directory doesn't belong to a member yet
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return IdentityFile.read(folder);
   }
 
-  /** The directory that Ratis gets. */
+  /** Returns the storage directory that is passed to Ratis. */
   public Path log() {
     return log;
   }
@@ -79,8 +79,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Checks the owner and the log, installs a received snapshot, and cuts off a torn end. Begins a
-   * log if there never was one.
+   * Checks the directory's owner and the log, installs any received snapshot, and truncates a torn
+   * write at the end of the log. Creates a log if the member has never had one.
    */
   public FoundLog prepare(RaftStateMachine machine) throws RaftException, IOException {
     Files.createDirectories(log);
@@ -114,12 +114,15 @@ public final class RaftFolder {
     return new FoundLog(applied, MembersFile.read(current), entryBytesMax);
   }
 
-  /** The term of the last forced recovery that this member descends from; 0 for none. */
+  /**
+   * Returns the term of the latest forced recovery that this member's state descends from, or 0 if
+   * there was none.
+   */
   public long recovery() throws IOException {
     return identity.recovery();
   }
 
-  /** Stores {@link #recovery}, durably. */
+  /** Durably stores the value that {@link #recovery} returns. */
   public void setRecovery(long term) throws IOException {
     identity.setRecovery(term);
   }
@@ -138,7 +141,7 @@ public final class RaftFolder {
     return false;
   }
 
-  /** Checks that a log may be begun. */
+  /** Checks that it is safe to create a new log. */
   private void checkNew(boolean begun, LogPosition applied) throws RaftException {
     if (begun) {
       throw new RaftException.DamagedLog(
@@ -152,13 +155,13 @@ public final class RaftFolder {
     }
     if (config.start() == RaftConfig.Start.FORCE_NEW) {
       throw new RaftException.WrongFolder(
-          config.folder() + ": there is no log to go on with as the only member");
+          config.folder() + ": there is no log from which to continue as the only member");
     }
   }
 
   /**
-   * Installs a received snapshot. The process may have ended after Ratis had cut the log for the
-   * snapshot, and before the state machine had installed it.
+   * Installs a received snapshot, if there is one. The process may have exited after Ratis had
+   * truncated the log for the snapshot, but before the state machine had installed it.
    */
   private LogPosition installReceived(RaftStateMachine machine) throws RaftException, IOException {
     LogPosition applied = machine.applied();
@@ -166,7 +169,8 @@ public final class RaftFolder {
     if (received == null) {
       return applied;
     }
-    // Otherwise the process ended after the installation. There may be a gap in the log before it.
+    // If the snapshot isn't ahead of the state machine, the process exited after installing it. The
+    // log may still have a gap before the snapshot.
     if (received.position().index() > applied.index()) {
       try {
         machine.install(received.file(), received.position());
@@ -183,7 +187,10 @@ public final class RaftFolder {
     return applied;
   }
 
-  /** Continues without an unusable snapshot, if the log reaches back to the state machine. */
+  /**
+   * Ignores an unusable snapshot, provided that the log reaches back to the state machine's
+   * position.
+   */
   private LogPosition skipUnusable(
       ReceivedState received, RaftStateMachine machine, IOException why)
       throws RaftException, IOException {
@@ -204,7 +211,10 @@ public final class RaftFolder {
     return applied;
   }
 
-  /** Records that the log was begun: a missing log is an error from now on. */
+  /**
+   * Records that the log has been created, so that a missing log is treated as an error from then
+   * on.
+   */
   public void begun() throws IOException, RaftException {
     if (!identity.check()) {
       DurableFiles.syncFolder(current.resolve(".."));
@@ -213,7 +223,10 @@ public final class RaftFolder {
     }
   }
 
-  /** Saves the members at the state's position, because Ratis deletes old entries unread. */
+  /**
+   * Saves the membership as of the state machine's position, because Ratis deletes old entries
+   * without reading them.
+   */
   private void keepMembers(
       List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied)
       throws IOException {
@@ -227,27 +240,28 @@ public final class RaftFolder {
   }
 
   /**
-   * Deletes a log that ends before the state or contradicts it.
+   * Deletes the log if it ends before the state machine's position or conflicts with it.
    *
-   * @return the last entry of the log, or of the state if that is later
+   * @return the index of the log's last entry, or the state machine's index if that is higher
    */
   private long align(List<Segment> segments, LogPosition applied) throws IOException {
     long last = segments.isEmpty() ? -1 : segments.getLast().last().index();
     if (last >= applied.index() && !isReplaced(segments, applied)) {
       return last;
     }
-    // A majority had the entries without this member.
+    // The applied entries were committed by a majority that didn't include this member.
     files.delete(segments.stream().map(Segment::file).toList());
     return applied.index();
   }
 
   /**
-   * The log's membership entries that still count. If a snapshot replaced the log, the snapshot's
-   * members count instead. They are newer than the log's first entry, because each leader begins
-   * with a membership entry. If the process ended before it wrote the snapshot's members, the log's
-   * members before the state are the newest known.
+   * Returns the log's membership entries that are still valid. If a snapshot has replaced the log,
+   * the snapshot's membership applies instead. That membership is newer than the log's first entry,
+   * because each leader starts its term with a membership entry. If the process exited before
+   * saving the snapshot's membership, the log's entries before the state machine's position are the
+   * latest known.
    *
-   * @param before members from before the log, or from the snapshot
+   * @param before the membership from before the log's first entry, or from the snapshot
    */
   private static List<LogEntryProto> members(
       List<Segment> segments, @Nullable LogEntryProto before, LogPosition applied) {
@@ -262,8 +276,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Whether the log has a different entry at the state's index. Then a snapshot replaced the
-   * entries, and the process ended before it deleted them.
+   * Returns whether the log has a conflicting entry at the state machine's index. This means that a
+   * snapshot replaced the entries, and that the process exited before deleting them.
    */
   private static boolean isReplaced(List<Segment> segments, LogPosition applied) {
     for (Segment segment : segments) {
@@ -274,7 +288,9 @@ public final class RaftFolder {
     return false;
   }
 
-  /** Appends the entries that make this member the only one, in a new term. */
+  /**
+   * Starts a new term and appends the entries that make this member the only one in the cluster.
+   */
   private void forceSoleMember(LogPosition next, RaftStateMachine machine)
       throws RaftException, IOException {
     Peer self =
@@ -283,7 +299,7 @@ public final class RaftFolder {
             .findFirst()
             .orElseThrow(() ->
                 new RaftException.WrongFolder(
-                    config.folder() + ": the peers must name this member's address"));
+                    config.folder() + ": the list of peers must include this member's address"));
     LogEntryProto members = Peers.entry(next, List.of(self));
     ByteString alone = machine.alone(config.memberId());
     new VoteFile(next.term(), config.memberId()).write(current);

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A complete and verified snapshot from the leader. It stays in a file until the state machine has
- * installed it. Ratis deletes the older log as soon as the file exists. So the file must survive a
- * crash, and the next start installs it.
+ * A complete and verified snapshot from the leader, which is stored in a file until the state
+ * machine has installed it. Ratis deletes the older log entries as soon as the file exists, so the
+ * file must survive a crash. In that case it is installed at the next startup.
  */
 public record ReceivedState(Path file, LogPosition position) {
   private static final Logger LOG = LoggerFactory.getLogger(ReceivedState.class);
@@ -29,10 +29,10 @@ public record ReceivedState(Path file, LogPosition position) {
   private static final String MEMBERS = ".members";
 
   /**
-   * Renames a received file, so that the next start finds it.
+   * Renames a received file so that it is found at the next startup.
    *
-   * @param received durable
-   * @param members at its position; null if they are unknown
+   * @param received a file that has already been synced to disk
+   * @param members the membership at the snapshot's position, or null if it is unknown
    */
   static ReceivedState keep(Path received, LogPosition position, @Nullable LogEntryProto members)
       throws IOException {
@@ -56,7 +56,7 @@ public record ReceivedState(Path file, LogPosition position) {
     }
   }
 
-  /** The members at its position; null if they are unknown. */
+  /** Returns the membership at the snapshot's position, or null if it is unknown. */
   @Nullable LogEntryProto members() throws IOException {
     Path members = membersFile();
     return Files.exists(members) ? LogEntryProto.parseFrom(Files.readAllBytes(members)) : null;
@@ -66,7 +66,7 @@ public record ReceivedState(Path file, LogPosition position) {
     return file.resolveSibling(file.getFileName() + MEMBERS);
   }
 
-  /** Deletes the file, once the state machine has this snapshot or a later one. */
+  /** Deletes the file. Called once the state machine has installed this snapshot or a later one. */
   public void delete() {
     try {
       Files.deleteIfExists(file);
@@ -75,11 +75,12 @@ public record ReceivedState(Path file, LogPosition position) {
       LOG.atWarn()
           .addKeyValue("file", file)
           .addKeyValue("error", e.toString())
-          .log("the file of a received snapshot could not be deleted; the next start does it");
+          .log("the file of a received snapshot could not be deleted; it will be deleted at "
+              + "the next startup");
     }
   }
 
-  /** The latest snapshot in a directory, which may be missing. */
+  /** Returns the latest snapshot in a directory. The directory need not exist. */
   public static Optional<ReceivedState> latest(Path folder) throws IOException {
     if (!Files.isDirectory(folder)) {
       return Optional.empty();

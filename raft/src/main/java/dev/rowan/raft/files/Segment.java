@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A summary of a log file, so that the file need not be read again. Immutable.
  *
- * @param end the last entry when it was read
- * @param terms the terms of its entries, by the first entry of each
- * @param members the entries with members
- * @param entryBytesMax size of the largest entry
+ * @param end the index of the last entry at the time the file was read
+ * @param terms the terms in the file, keyed by the index of each term's first entry
+ * @param members the membership entries
+ * @param entryBytesMax the size of the largest entry
  */
 record Segment(
     SegmentFile file,
@@ -28,7 +28,7 @@ record Segment(
     List<LogEntryProto> members,
     int entryBytesMax) {
 
-  /** Reads a file. Returns null if it is damaged. */
+  /** Reads and summarizes a file, or returns null if the file is damaged. */
   static @Nullable Segment read(SegmentFile file) throws IOException {
     NavigableMap<Long, Long> terms = new TreeMap<>();
     List<LogEntryProto> members = new ArrayList<>();
@@ -50,7 +50,7 @@ record Segment(
         : new Segment(file, file.first() + content.entries() - 1, terms, members, sizes.getMax());
   }
 
-  /** An entry without its payload. */
+  /** The header fields of an entry, without its payload. */
   private record Head(long term, long index, boolean members) {
     static Head read(ByteBuffer bytes) throws IOException {
       CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -76,12 +76,18 @@ record Segment(
     return file.first();
   }
 
-  /** The last entry when the file was read. There was at least one. */
+  /**
+   * Returns the position of the last entry at the time the file was read. The file must have
+   * contained at least one entry.
+   */
   LogPosition last() {
     return new LogPosition(term(end), end);
   }
 
-  /** The term of an entry at or after the first one. */
+  /**
+   * Returns the term of the entry at {@code index}, which should not precede the file's first
+   * entry.
+   */
   long term(long index) {
     var entry = terms.floorEntry(index);
     return entry == null ? -1 : entry.getValue();

@@ -17,10 +17,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of the log: an 8-byte header, and for each entry its length as a varint, the entry, and a
- * CRC-32C of both. In the newest file zeros follow.
+ * A segment file of the log. It starts with an 8-byte header. Each entry is then stored as its
+ * length (a varint), its bytes, and a CRC-32C of both. The newest file is padded with zeros.
  *
- * @param last index of the last entry; -1 for the newest file
+ * @param last the index of the last entry, or -1 for the newest file
  */
 record SegmentFile(Path path, long first, long last) {
   static final byte[] HEADER = "RaftLog1".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
@@ -31,43 +31,45 @@ record SegmentFile(Path path, long first, long last) {
   /** The unit that a disk writes atomically. */
   static final int SECTOR_BYTES = 512;
 
-  /** Most bytes of an entry's length. */
+  /** The maximum size of the varint that encodes an entry's length. */
   private static final int VARINT_BYTES_MAX = 5;
 
-  /** Most bytes of a term or an index. */
+  /** The maximum size of the varint that encodes a term or an index. */
   private static final int LONG_VARINT_BYTES_MAX = 10;
 
   private static final int TERM_TAG = LogEntryProto.TERM_FIELD_NUMBER << 3;
   private static final int INDEX_TAG = LogEntryProto.INDEX_FIELD_NUMBER << 3;
 
   /**
-   * The content of a file.
+   * The result of reading a file.
    *
-   * @param entries number of whole entries
-   * @param bytes of the header and the whole entries
-   * @param lastEntry null if there is none
-   * @param damage of the bytes after them; null if there are none
+   * @param entries the number of intact entries
+   * @param bytes the total size of the header and the intact entries
+   * @param lastEntry the last intact entry, or null if there is none
+   * @param damage the kind of damage after the intact entries, or null if there is none
    */
   record Content(
       long entries, long bytes, @Nullable LogEntryProto lastEntry, @Nullable Damage damage) {}
 
-  /** Receives each whole entry, in order. */
+  /** Receives each intact entry, in order. */
   interface Visitor {
     /**
-     * @param bytes valid during the call only
-     * @param end of the entry in the file
+     * Receives one entry.
+     *
+     * @param bytes the serialized entry, which is valid only during the call
+     * @param end the file offset at which the entry ends
      */
     void entry(ByteBuffer bytes, long end) throws IOException;
   }
 
-  /** The kind of damage in bytes that aren't an entry. */
+  /** The reason why part of a file can't be read as an entry. */
   enum Damage {
     /** A crash interrupted the last write, which was never acknowledged. */
     TORN,
     BROKEN
   }
 
-  /** Returns null if the name isn't that of a log file. */
+  /** Parses the name of a log file, or returns null if the path doesn't name a log file. */
   static @Nullable SegmentFile of(Path path) {
     Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
     if (!name.matches()) {
@@ -83,7 +85,10 @@ record SegmentFile(Path path, long first, long last) {
     return last < 0;
   }
 
-  /** Whether a finished file ends cleanly before its name does, and has all applied entries. */
+  /**
+   * Returns whether a closed segment ends cleanly before the last index in its name, but still
+   * contains all applied entries.
+   */
   boolean isTruncated(Content content, LogPosition applied) {
     long end = first + content.entries() - 1;
     return content.damage() == null && end >= Math.max(first, applied.index()) && end < last;
@@ -138,7 +143,7 @@ record SegmentFile(Path path, long first, long last) {
     return entry == null ? null : LogEntryProto.parseFrom(entry);
   }
 
-  /** Returns -1 if there is no varint. */
+  /** Reads a varint, or returns -1 if the bytes aren't a valid varint. */
   private static long varint(ByteBuffer bytes, int bytesMax) {
     long value = 0;
     for (int i = 0; i < bytesMax && bytes.hasRemaining(); i++) {
@@ -158,9 +163,9 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Finds the next whole entry after a broken one; -1 if there is none.
+   * Returns the offset of the next intact entry after a broken one, or -1 if there is none.
    *
-   * @param index of the broken entry
+   * @param index the index of the broken entry
    */
   private static int wholeAfter(ByteBuffer bytes, int start, long index) {
     for (int at = start + 1; at < bytes.limit(); at++) {
@@ -171,7 +176,7 @@ record SegmentFile(Path path, long first, long last) {
     return -1;
   }
 
-  /** The index of the last whole entry after the damage; -1 if there is none. */
+  /** Returns the index of the last intact entry after the damage, or -1 if there is none. */
   long lastWholeAfter(Content content) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
     long last = -1;
@@ -185,7 +190,8 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Whether a whole entry begins here with an index above {@code after} and up to {@code atMost}.
+   * Returns whether an intact entry starts at {@code start} and has an index greater than {@code
+   * after} and no greater than {@code atMost}.
    */
   private static boolean isLater(ByteBuffer bytes, int start, long after, long atMost) {
     ByteBuffer entry = bytes.duplicate().position(start);
@@ -198,7 +204,10 @@ record SegmentFile(Path path, long first, long last) {
     return index > after && index <= atMost && checked(bytes, start, end);
   }
 
-  /** The index of an entry, which follows its term; -1 if these bytes aren't an entry. */
+  /**
+   * Reads an entry's index, which is encoded after its term. Returns -1 if the bytes aren't an
+   * entry.
+   */
   private static long index(ByteBuffer entry) {
     boolean term = entry.get() == TERM_TAG && varint(entry, LONG_VARINT_BYTES_MAX) > 0;
     return term && entry.hasRemaining() && entry.get() == INDEX_TAG
@@ -207,9 +216,10 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Whether a broken entry is whole except for its length. Then all of it was written.
+   * Returns whether a broken entry is intact except for its length field, which means that it was
+   * written completely.
    *
-   * @param next where the next whole entry begins; -1 if there is none
+   * @param next the offset of the next intact entry, or -1 if there is none
    */
   private static boolean hasWrongLength(ByteBuffer bytes, int start, int next) {
     if (next >= 0) {
@@ -224,7 +234,10 @@ record SegmentFile(Path path, long first, long last) {
     return IntStream.rangeClosed(end, last).anyMatch(at -> endsAt(bytes, start, at));
   }
 
-  /** Whether an entry's checksum is right with the length that follows from its end. */
+  /**
+   * Returns whether the entry's checksum is correct if the entry is assumed to end at {@code end},
+   * regardless of its length field.
+   */
   private static boolean endsAt(ByteBuffer bytes, int start, int end) {
     for (int from = start + 1; from <= start + VARINT_BYTES_MAX; from++) {
       int length = end - Integer.BYTES - from;
@@ -242,16 +255,18 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Whether a crash interrupted the write of a broken entry: a whole sector of it was never
-   * written, or it reaches the end of the file. Later damage shows neither. But damage may change
-   * the entry's length. So the entry ends at the next whole one, if there is one:
+   * Returns whether an entry is broken because a crash interrupted its write. That is the case if a
+   * whole sector of the entry was never written, or if the entry reaches the end of the file.
+   * Damage that occurs later shows neither sign, but it may change the entry's length field. The
+   * entry is therefore assumed to end where the next intact entry starts, if there is one:
    *
    * <pre>
-   * torn      | entry 7, sector without data, ... | entry 8 |   one write had both
+   * torn      | entry 7, sector without data, ... | entry 8 |   both were part of one write
    * damaged   | entry 7 with a wrong length       | entry 8 | zeros
    * </pre>
    *
-   * @param fits whether {@code end}, which follows from the entry's length, is in the file
+   * @param fits whether {@code end}, which is computed from the entry's length, lies within the
+   *     file
    */
   private static boolean torn(ByteBuffer bytes, int start, boolean fits, int end, long index) {
     int next = wholeAfter(bytes, start, index);
@@ -259,7 +274,7 @@ record SegmentFile(Path path, long first, long last) {
       return false;
     }
     if (!fits && next < 0) {
-      // Zeros of the next sector may have become a part of the length.
+      // Zeros from the next sector may have been read as part of the length field.
       int sector = (start / SECTOR_BYTES + 1) * SECTOR_BYTES;
       return end > bytes.limit()
           || (sector < start + VARINT_BYTES_MAX && unwritten(bytes, sector))
@@ -275,8 +290,8 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Whether a sector was never written from here on. After a power cut, later sectors of the same
-   * write may be intact.
+   * Returns whether the rest of the sector, starting at {@code from}, was never written. After a
+   * power failure, later sectors of the same write may still be intact.
    */
   private static boolean unwritten(ByteBuffer bytes, int from) {
     return zeros(bytes, from, Math.min(bytes.limit(), (from / SECTOR_BYTES + 1) * SECTOR_BYTES));
@@ -302,13 +317,15 @@ record SegmentFile(Path path, long first, long last) {
     }
   }
 
-  /** The newest file of a log, which begins with an entry. */
+  /** Returns the newest (in-progress) file of a log, given the index of its first entry. */
   static SegmentFile open(Path folder, long first) {
     String name = String.format(Locale.ROOT, "log_inprogress_%d", first);
     return new SegmentFile(folder.resolve(name), first, -1);
   }
 
-  /** Gives the newest file the name of a finished one. The caller syncs the directory. */
+  /**
+   * Renames the in-progress file to the name of a closed segment. The caller syncs the directory.
+   */
   SegmentFile renamed(long newLast) throws IOException {
     Path renamed = path.resolveSibling(String.format(Locale.ROOT, "log_%d-%d", first, newLast));
     Files.move(path, renamed);

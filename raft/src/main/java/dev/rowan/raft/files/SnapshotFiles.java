@@ -37,20 +37,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers snapshots to members that need entries which the log doesn't have any more. The
- * receiver requests a snapshot, and then fetches it piece by piece over a separate connection. At
- * the end it compares the sender's checksum with its own.
+ * Transfers snapshots to members that need entries which have already been deleted from the log.
+ * The receiver requests a snapshot, and then fetches it in chunks over a separate connection.
+ * Finally, it compares the sender's checksum with its own.
  */
 public final class SnapshotFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
 
-  /** Size of a piece. */
+  /** The size of the chunks in which a snapshot is transferred. */
   private static final int PIECE_BYTES = 1 << 20;
 
-  /** Time without a request after which a transfer is given up. */
+  /** A transfer is abandoned if no request arrives for this long. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(60);
 
-  /** Time that the leader has to write its state to a file. */
+  /** The time limit for the leader to write its state to a file. */
   private static final Duration OPEN_MAX = Duration.ofMinutes(10);
 
   private final RaftStateMachine machine;
@@ -61,10 +61,13 @@ public final class SnapshotFiles implements AutoCloseable {
   private final AtomicLong numbers = new AtomicLong();
   private final KeptEntries kept = new KeptEntries(System::nanoTime);
 
-  /** The newest snapshot for each receiving member, until it is written. */
+  /**
+   * The most recently requested snapshot for each receiving member. The future completes once the
+   * snapshot has been written.
+   */
   private final Map<Long, CompletableFuture<Opened>> opening = new ConcurrentHashMap<>();
 
-  /** One transfer for each receiving member. */
+  /** The transfers in progress, keyed by the receiving member. */
   private final Map<Long, Outgoing> outgoing = new ConcurrentHashMap<>();
 
   public SnapshotFiles(
@@ -80,7 +83,7 @@ public final class SnapshotFiles implements AutoCloseable {
     this.threads = threads;
   }
 
-  /** A snapshot that is being sent, from its beginning to its end. */
+  /** A snapshot that is being sent. Its file is read sequentially. */
   private static final class Outgoing {
     final long number;
     final Path file;
@@ -104,7 +107,7 @@ public final class SnapshotFiles implements AutoCloseable {
       return piece;
     }
 
-    /** Ends the transfer, and counts its outcome once. */
+    /** Finishes the transfer and records its outcome. Only the first call has an effect. */
     void end(RaftMeasures.OfPeer peer, boolean whole) {
       if (!ended.compareAndSet(false, true)) {
         return;
@@ -114,14 +117,14 @@ public final class SnapshotFiles implements AutoCloseable {
         channel.close();
         Files.deleteIfExists(file);
       } catch (IOException e) {
-        LOG.warn("a snapshot's file could not be deleted; the next start does it", e);
+        LOG.warn("a snapshot file could not be deleted; it will be deleted at the next startup", e);
       }
     }
   }
 
   /**
-   * An unused name. A failed transfer deletes its file, so it must not take the name of another
-   * file.
+   * Returns an unused file name. A failed transfer deletes its file, so it must not reuse the name
+   * of an existing file.
    */
   private Path file(String kind) {
     Path file;
@@ -134,16 +137,19 @@ public final class SnapshotFiles implements AutoCloseable {
   /**
    * A snapshot that was written for a member.
    *
-   * @param reply its number, term, index and size
+   * @param reply the response for the member: the snapshot's number, term, index and size
    */
   public record Opened(LogPosition position, Payload reply) {}
 
-  /** A snapshot from the leader, with the members at its position; null from older versions. */
+  /**
+   * A snapshot from the leader, with the membership at its position. The membership is null if the
+   * leader runs an older version.
+   */
   public record Fetched(ReceivedState state, @Nullable LogEntryProto members) {}
 
   /**
-   * Writes a snapshot for a member. A repeated request, as after a restart, gets the snapshot that
-   * is still being written for that member. Called by the Raft thread.
+   * Writes a snapshot for a member. If the member repeats its request, for example after a restart,
+   * it receives the snapshot that is still being written for it. Called by the Raft thread.
    */
   public CompletableFuture<Opened> open(long from) {
     CompletableFuture<Opened> opened = opening.get(from);
@@ -176,7 +182,8 @@ public final class SnapshotFiles implements AutoCloseable {
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("another member needs a copy of this member's store, and gets none");
+          .log("failed to create a copy of this member's store for another member that needs "
+              + "one");
       throw new CompletionException(e);
     } finally {
       if (!written) {
@@ -186,7 +193,9 @@ public final class SnapshotFiles implements AutoCloseable {
     }
   }
 
-  /** Reads the next piece; after the last one, the checksum of all. */
+  /**
+   * Returns the next chunk of a snapshot or, after the last chunk, the checksum of the whole file.
+   */
   public CompletableFuture<Payload> read(long from, long number, long offset) {
     return CompletableFuture.supplyAsync(
         () -> {
@@ -202,7 +211,7 @@ public final class SnapshotFiles implements AutoCloseable {
   private Payload piece(long from, long number, long offset) throws IOException {
     Outgoing opened = outgoing.get(from);
     if (opened == null || opened.number != number || opened.channel.position() != offset) {
-      throw new PeerError(PeerError.Code.FAILED, "no snapshot is open there");
+      throw new PeerError(PeerError.Code.FAILED, "the sender has no matching snapshot open");
     }
     try {
       folder.checkRoomLeft();
@@ -222,28 +231,31 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   /**
-   * Returns the last entry that may be deleted from the log. Later entries stay for the receivers
-   * of snapshots, unless the disk is getting full.
+   * Returns the index of the last entry that may be deleted from the log. Later entries are
+   * retained for members that are receiving snapshots, unless the disk is getting full.
    *
-   * @param wanted the last entry that isn't needed otherwise
-   * @param others the progress of the other members; empty if this one doesn't lead
+   * @param wanted the index of the last entry that isn't needed for any other reason
+   * @param others the progress of the other members; empty if this member isn't the leader
    */
   public long deletable(long wanted, List<PeerProgress> others) {
     return folder.hasRoomForOldEntries() ? kept.deletable(wanted, others) : wanted;
   }
 
-  /** Gives up transfers whose receiver is gone. Called periodically by the Raft thread. */
+  /**
+   * Abandons transfers whose receiver has stopped sending requests. Called periodically by the Raft
+   * thread.
+   */
   public void expire() {
     long now = System.nanoTime();
     outgoing.forEach((from, opened) -> {
       if (now - opened.usedNanos > IDLE_MAX.toNanos() && outgoing.remove(from, opened)) {
-        // It takes long to delete a large file.
+        // This runs on another thread because deleting a large file takes a long time.
         threads.transfers().execute(() -> opened.end(measures.of(from), false));
       }
     });
   }
 
-  /** Fetches the leader's snapshot into a file, whole and durable. */
+  /** Downloads the leader's complete snapshot into a file and syncs it to disk. */
   public CompletableFuture<Fetched> fetch(long leaderId) {
     return CompletableFuture.supplyAsync(
         () -> {
@@ -274,7 +286,7 @@ public final class SnapshotFiles implements AutoCloseable {
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
-      LOG.warn("a snapshot's file could not be deleted; the next start does it", e);
+      LOG.warn("a snapshot file could not be deleted; it will be deleted at the next startup", e);
     }
   }
 
@@ -352,7 +364,7 @@ public final class SnapshotFiles implements AutoCloseable {
     } catch (ExecutionException e) {
       throw PeerError.of(e);
     } catch (TimeoutException e) {
-      throw new IOException("no answer in " + atMost, e);
+      throw new IOException("no response within " + atMost, e);
     }
   }
 

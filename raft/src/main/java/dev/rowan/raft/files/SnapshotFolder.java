@@ -8,42 +8,52 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The directory for snapshots in transit between members. It is on the same disk as the log, and a
- * member that can't write its log ends.
+ * The directory for snapshots in transit between members. Free space matters because the directory
+ * is on the same disk as the log, and a member exits if it can't write its log.
  *
- * @param memberId names this member in errors, which another member may log
- * @param logBytes free space that snapshots leave for the log
+ * @param memberId identifies this member in error messages, which another member may log
+ * @param logBytes the free space that snapshots must leave for the log
  */
 public record SnapshotFolder(long memberId, Path path, long logBytes) {
-  /** Free space that is needed to retain old entries, in multiples of {@code logBytes}: 1 GiB. */
+  /**
+   * The free space required to retain old entries, as a multiple of {@code logBytes}. This amounts
+   * to 1 GiB.
+   */
   private static final int KEPT_FACTOR = 16;
 
   /**
-   * Checks that a snapshot can be written. During the copy, the state machine can't truncate its
-   * own log, so new writes enlarge that log. The check allows a quarter of the snapshot for them.
-   * That is enough if the copy is four times as fast as the writes.
+   * Checks that there is enough space to write a snapshot. While its data is being copied, the
+   * state machine can't truncate its own log, so new writes make that log grow. The check reserves
+   * a quarter of the snapshot's size for them, which is enough if copying is four times as fast as
+   * the writes.
    *
-   * @param bytes of the snapshot
+   * @param bytes the size of the snapshot
    */
   void checkRoomToWrite(long bytes) throws IOException {
     check(bytes + bytes / 4 + logBytes);
   }
 
   /**
-   * Checks that a snapshot fits.
+   * Checks that there is enough space to receive a snapshot.
    *
-   * @param bytes of the snapshot
+   * @param bytes the size of the snapshot
    */
   void checkRoomFor(long bytes) throws IOException {
     check(bytes + logBytes);
   }
 
-  /** Checks that the log still has room while a snapshot is here. Others may use the disk too. */
+  /**
+   * Checks that there is still space for the log during a transfer, because other programs may use
+   * the disk too.
+   */
   void checkRoomLeft() throws IOException {
     check(logBytes / 2);
   }
 
-  /** Whether the log may keep entries that only a snapshot's receiver will need. */
+  /**
+   * Returns whether there is enough space to retain log entries that only the receiver of a
+   * snapshot will need.
+   */
   boolean hasRoomForOldEntries() {
     return path.toFile().getUsableSpace() / KEPT_FACTOR >= logBytes;
   }

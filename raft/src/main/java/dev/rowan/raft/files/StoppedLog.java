@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
-/** Reads the log of a member that doesn't run. Changes no file. Used by one thread. */
+/** Reads the log of a stopped member without modifying any files. Used by a single thread. */
 public final class StoppedLog {
   private final LogPosition applied;
   private final Visitor visitor;
@@ -18,10 +18,10 @@ public final class StoppedLog {
   /** The index of the entry that must come next. */
   private long next;
 
-  /** Whether a snapshot has replaced the log's entries: then none of them counts. */
+  /** Whether a snapshot has replaced the log's entries, in which case they are all ignored. */
   private boolean replaced;
 
-  /** Receives entries in their order. */
+  /** Receives the entries in log order. */
   public interface Visitor {
     void entry(LogEntryProto entry) throws IOException;
   }
@@ -35,7 +35,7 @@ public final class StoppedLog {
   /**
    * Visits all entries after a {@link RaftStateMachine}'s position, whether committed or not.
    *
-   * @throws RaftException.DamagedLog if one of them may be missing
+   * @throws RaftException.DamagedLog if any of these entries may be missing
    */
   public static void read(
       Path folder, MemberIdentity identity, LogPosition applied, Visitor visitor)
@@ -57,7 +57,7 @@ public final class StoppedLog {
   private void read(SegmentFile file, boolean newest) throws RaftException, IOException {
     if (file.first() > next) {
       throw new RaftException.DamagedLog(
-          file.path(), "entries from %d on are missing before it".formatted(next));
+          file.path(), "the entries starting at index %d are missing before this file".formatted(next));
     }
     SegmentFile.Content content = file.read((bytes, end) -> entry(LogEntryProto.parseFrom(bytes)));
     if (file.open() && content.damage() == SegmentFile.Damage.TORN) {

@@ -12,9 +12,9 @@ import java.util.Properties;
 import org.apache.ratis.protocol.RaftPeerId;
 
 /**
- * The member's term, and its vote in it.
+ * The member's current term and the vote that it cast in that term.
  *
- * @param votedFor 0 for no vote
+ * @param votedFor the id of the candidate, or 0 if the member hasn't voted
  */
 record VoteFile(long term, long votedFor) {
   static final String NAME = "raft-meta";
@@ -33,18 +33,18 @@ record VoteFile(long term, long votedFor) {
     }
     String term = known.getProperty(TERM, "");
     if (!term.matches("\\d{1,18}")) {
-      throw new RaftException.DamagedLog(file, "no term is in it");
+      throw new RaftException.DamagedLog(file, "it contains no term");
     }
     String vote = known.getProperty(VOTED_FOR, "");
     try {
       long votedFor = vote.isEmpty() ? 0 : Peers.id(RaftPeerId.valueOf(vote));
       return new VoteFile(Long.parseLong(term), votedFor);
     } catch (NumberFormatException e) {
-      throw new RaftException.DamagedLog(file, "its vote is no member's id");
+      throw new RaftException.DamagedLog(file, "its vote is not a valid member id");
     }
   }
 
-  /** Replaces the file, durably. */
+  /** Replaces the file and syncs the directory, so that the change is durable. */
   void write(Path folder) throws IOException {
     replace(folder);
     DurableFiles.syncFolder(folder);

@@ -11,9 +11,9 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 
 /**
- * Ratis' storage, except that a failed write leaves the previous vote in its file. Ratis would
- * rename the empty new file over it, so a full disk would keep the member from ever starting. Any
- * thread.
+ * Wraps Ratis' storage so that a failed write leaves the previous vote file intact. Ratis itself
+ * would rename the empty new file over the old one, so a full disk would prevent the member from
+ * ever starting again. Thread-safe.
  */
 public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
   private final RaftStorage storage;
@@ -23,7 +23,10 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
   private RaftStorageMetadata stored;
 
   /**
-   * @param failed stops the member. Ratis would go on in a term that its file lacks
+   * Wraps the given storage.
+   *
+   * @param failed stops the member if a write fails, because Ratis would otherwise continue in a
+   *     term that was never persisted
    */
   public VoteStorage(RaftStorage storage, Consumer<Throwable> failed) throws IOException {
     this.failed = failed;
@@ -47,7 +50,7 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
           .replace(getStorageDir().getCurrentDir().toPath());
       stored = vote;
     } catch (ClosedByInterruptException e) {
-      throw e; // Ratis has given up an election, or is closing
+      throw e; // Ratis has abandoned an election, or is shutting down.
     } catch (IOException e) {
       failed.accept(e);
       throw e;

@@ -1,4 +1,7 @@
-/** A member's directory: the log's files and their repair, snapshots, and durable writes. */
+/**
+ * Manages a member's directory: reading and repairing the log files, transferring snapshots, and
+ * writing files durably.
+ */
 @NullMarked
 package dev.rowan.raft.files;
 

@@ -11,20 +11,20 @@ import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * Refuses the calls of former members. Ratis would follow any of them that has a higher term.
+ * Refuses calls from former members, because Ratis would follow any of them that has a higher term.
  *
- * <p>A caller that this member doesn't know may have joined while this member was down. Or it may
- * have joined the old cluster, which a forced recovery has left. So each connection names the term
- * of the last recovery that its caller descends from:
+ * <p>A caller that this member doesn't know may have joined while this member was down. It may also
+ * have joined the old cluster, which this member left through a forced recovery. To distinguish the
+ * two cases, each connection carries the term of the latest recovery that the caller descends from:
  *
  * <pre>
- * 1 is down; 4 joins 2 and 3     all name 0
+ * 1 is down; 4 joins 2 and 3     all of them send 0
  * 1 recovers alone, in term 7    1 stores 7, and removes 2 and 3. It never knew 4
- * 5 joins 1                      5 stores 7 at the first call
- * 2, 3 and 4 return              1 refuses 2 and 3 as removed, and 4 because it names 0
+ * 5 joins 1                      5 stores 7 on the first call
+ * 2, 3 and 4 return              1 refuses 2 and 3 as removed, and 4 because it sends 0
  * </pre>
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class Admission {
 
@@ -43,7 +43,7 @@ final class Admission {
     links.setRecovery(folder.recovery());
   }
 
-  /** Fails if a call must not be executed. */
+  /** Throws if calls from the given member must be refused. */
   void check(long caller) throws IOException {
     long recovery = links.recoveryOf(caller);
     boolean removed = directory.isRemoved(caller);
@@ -58,11 +58,14 @@ final class Admission {
     }
     if (recovery < links.recovery()) {
       throw new PeerError(
-          PeerError.Code.REFUSED, "this member has left the caller by --force-new-cluster");
+          PeerError.Code.REFUSED, "this member has left the caller's cluster through --force-new-cluster");
     }
   }
 
-  /** A leader that removes itself must still commit that change. */
+  /**
+   * Returns whether the caller is in the applied configuration, old or new. A leader that removes
+   * itself must still be able to commit that change.
+   */
   private boolean inAppliedMembers(long caller) {
     LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
     return applied != null

@@ -20,30 +20,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election as soon as a majority of the voters runs without a leader. Raft by itself
- * waits for an election timeout.
+ * Starts an election as soon as a majority of the voters are running without a leader. Raft by
+ * itself would wait for an election timeout.
  *
- * <p>A voter is without a leader if it knows none, as after a start, or if the leader's process is
- * gone. The process counts as gone if its connection is closed and its kernel refuses a new one. A
- * majority must agree, because a firewall may refuse a single voter. The voter with the longest log
- * stands at once. Each other voter stands some heartbeats after the one before it, if there is no
- * leader yet. This only starts an election earlier; Raft decides the winner.
+ * <p>A voter is leaderless if it doesn't know of a leader, as is the case after startup, or if the
+ * leader's process has exited. The process is assumed to have exited if its connection is closed
+ * and its kernel refuses a new one. A majority must agree on this, because a firewall may refuse
+ * connections from a single voter. The voter with the longest log campaigns immediately. Each of
+ * the other voters campaigns a few heartbeats after the previous one, unless a leader has been
+ * elected by then. This only makes the election start earlier; Raft still decides the winner.
  *
  * <p>Used by the Raft thread.
  */
 final class EarlyElection {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyElection.class);
 
-  /** The answer of a voter that has a leader. */
+  /** The response of a voter that has a leader. */
   static final long HAS_LEADER = -1;
 
-  /** Heartbeats that the next voter waits for the one before it to be elected. */
+  /** The number of heartbeats that each voter waits for the previous one to be elected. */
   private static final int TURN_HEARTBEATS = 4;
 
   /**
-   * A voter's answer.
+   * A voter's response to a poll.
    *
-   * @param entries the number of entries in its log since the quorum began, or {@link #HAS_LEADER}
+   * @param entries the number of entries appended to its log since the quorum was created, or
+   *     {@link #HAS_LEADER}
    */
   private record Voice(long memberId, long entries) {
     boolean withoutLeader() {
@@ -63,7 +65,7 @@ final class EarlyElection {
   private final Duration heartbeat;
   private final Duration answerMax;
 
-  /** Whether this member polls the others or waits for its turn. */
+  /** Whether this member is polling the other voters or waiting to campaign. */
   private boolean busy;
 
   EarlyElection(
@@ -82,7 +84,7 @@ final class EarlyElection {
     answerMax = heartbeat.multipliedBy(2);
   }
 
-  /** Checks for a lost leader. Called once a heartbeat. */
+  /** Checks whether the leader has been lost. Called once per heartbeat interval. */
   void check() {
     long leader = leadership.leaderId();
     if (leader == leadership.memberId() || leadership.learner()) {
@@ -93,7 +95,7 @@ final class EarlyElection {
       ask(leader, leadership.term());
     }
     if (leader != 0) {
-      // Keeps a connection open, so that a lost leader is noticed.
+      // Keep a connection to the leader open, so that its loss is detected.
       var _ = links.link(leader);
     }
   }
@@ -103,17 +105,21 @@ final class EarlyElection {
   }
 
   /**
-   * Answers another voter's poll. Returns the number of entries if this voter is without the leader
-   * too, else {@link #HAS_LEADER}.
+   * Responds to another voter's poll. Returns the number of log entries if this voter has lost the
+   * leader too, and {@link #HAS_LEADER} otherwise.
    *
-   * @param leader 0 if the other voter knows none; then terms may differ, as after a start
+   * @param leader the leader that the other voter has lost, or 0 if it knows of none. In that case
+   *     the terms may differ, as they can after startup
    */
   long withoutLeader(long leader, long term) {
     boolean agreed = leader == 0 ? leadership.leaderId() == 0 : leads(leader, term) && lost(leader);
     return agreed ? entries() : HAS_LEADER;
   }
 
-  /** Entries since the quorum began. Version 0.1 answers one less, but at least 0. */
+  /**
+   * Returns the number of entries appended since the quorum was created. Version 0.1 reports one
+   * less, but at least 0.
+   */
   private long entries() {
     return leadership.last().index() + 1;
   }
@@ -135,7 +141,7 @@ final class EarlyElection {
                 threads.raft());
   }
 
-  /** Polls another voter. A voter that doesn't answer counts as having a leader. */
+  /** Polls another voter. A voter that doesn't respond is assumed to have a leader. */
   private CompletableFuture<Voice> voice(long other, long leader, long term) {
     return links
         .call(other, Frame.LEADERLESS, Payload.ofLongs(leader, term), answerMax, ByteBuf::readLong)
@@ -167,7 +173,7 @@ final class EarlyElection {
                 TimeUnit.MILLISECONDS);
   }
 
-  /** Stands for election, if nothing has changed. */
+  /** Starts an election, unless the leader or the term has changed in the meantime. */
   private void stand(long leader, long term) {
     if (!ratis.votes().mayStand()) {
       busy = false;

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Transfers leadership to another voter. Any thread; the Raft thread checks the progress. */
+/**
+ * Transfers leadership to another voter. May be called from any thread; the Raft thread checks the
+ * progress.
+ */
 final class LeaderTransfer {
   private static final long RETRY_MILLIS = 20;
 
@@ -32,11 +35,11 @@ final class LeaderTransfer {
   /** See {@link RaftMember#transferLeadership}. */
   CompletableFuture<Void> to(long peerId) {
     if (!leadership.members().voter(peerId)) {
-      return CompletableFuture.failedFuture(new RaftException.ChangeRejected("it is no voter"));
+      return CompletableFuture.failedFuture(new RaftException.ChangeRejected("the target is not a voting member"));
     }
     if (!leadership.leads()) {
       return CompletableFuture.failedFuture(
-          new RaftException.ChangeRejected("this member doesn't lead"));
+          new RaftException.ChangeRejected("this member is not the leader"));
     }
     CompletableFuture<Void> moved = new CompletableFuture<>();
     begin(peerId, moved, System.nanoTime() + timing.proposal().toNanos());
@@ -44,8 +47,8 @@ final class LeaderTransfer {
   }
 
   /**
-   * Waits until Ratis can transfer leadership and the target answers. Writes are blocked only after
-   * that.
+   * Starts the transfer once Ratis is able to perform it and the target is responding. Writes are
+   * not blocked until then.
    */
   private void begin(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
     if (leadership.leadsReady() && answers(peerId)) {
@@ -68,7 +71,10 @@ final class LeaderTransfer {
             .anyMatch(other -> other.sinceContact().compareTo(timing.election()) < 0);
   }
 
-  /** Waits for the new leader. With slow disks, the election outlasts Ratis' timeout. */
+  /**
+   * Waits for the new leader, because with slow disks the election takes longer than Ratis'
+   * timeout.
+   */
   private void end(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
     long leader = leadership.leaderId();
     if (leader == peerId) {
@@ -76,7 +82,7 @@ final class LeaderTransfer {
     } else if (leader == 0 && System.nanoTime() - deadlineNanos < 0) {
       later(() -> end(peerId, moved, deadlineNanos));
     } else {
-      moved.completeExceptionally(new RaftException.UnknownOutcome("the other doesn't lead yet"));
+      moved.completeExceptionally(new RaftException.UnknownOutcome("the target has not become the leader yet"));
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The application's calls to other members. Any thread; nothing waits. */
+/** Sends the application's calls to other members. Thread-safe and non-blocking. */
 final class MemberCalls implements AutoCloseable {
   private final PeerLinks links;
   private final RaftConfig.Limits limits;
@@ -32,7 +32,8 @@ final class MemberCalls implements AutoCloseable {
   CompletableFuture<ByteString> call(long peerId, ByteString request, Duration atMost) {
     if (peerId == memberId || request.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
-          "a call of %d bytes to member %016x; at most %d, and not to this member"
+          ("invalid call of %d bytes to member %016x: the limit is %d bytes, and a member "
+              + "can't call itself")
               .formatted(request.size(), peerId, limits.entryBytesMax()));
     }
     if (closed) {
@@ -42,7 +43,7 @@ final class MemberCalls implements AutoCloseable {
     long bytes = openBytes.addAndGet(request.size());
     if (calls > limits.waitingMax() || bytes > limits.waitingBytesMax()) {
       release(request);
-      return CompletableFuture.failedFuture(new RaftException.Busy("too many calls are open"));
+      return CompletableFuture.failedFuture(new RaftException.Busy("too many calls are in flight"));
     }
     PeerLink link = links.link(peerId);
     if (link == null) {
@@ -67,8 +68,8 @@ final class MemberCalls implements AutoCloseable {
                 atMost,
                 MemberCalls::bytes)
             .whenComplete((body, thrown) -> {
-              // Release before the caller gets the reply, because its next call may need the
-              // capacity.
+              // Release the capacity before the caller receives the reply, because its next call
+              // may need it.
               release(request);
               if (thrown == null) {
                 reply.complete(body);

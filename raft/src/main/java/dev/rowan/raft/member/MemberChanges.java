@@ -24,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Changes Raft's set of members, one change at a time. Only the leader makes them.
+ * Changes Raft's membership, one change at a time. Only the leader can make changes.
  *
- * <p>A new member must be running, so the leader pings it first.
+ * <p>A new member must already be running, so the leader pings it first.
  */
 final class MemberChanges {
   private static final long RETRY_MILLIS = 20;
 
-  /** Entries that a member may lack and still count as having the log. */
+  /** The maximum number of entries by which a member may lag and still be considered caught up. */
   private static final long BEHIND_MAX = 1_000;
 
   private final RaftConfig config;
@@ -48,7 +48,9 @@ final class MemberChanges {
   }
 
   /**
-   * @param address the member's new address; empty if the change has none
+   * A requested membership change.
+   *
+   * @param address the member's new address; empty if the change doesn't involve an address
    */
   record Change(Kind kind, long peerId, String address) {}
 
@@ -61,7 +63,10 @@ final class MemberChanges {
     this.threads = threads;
   }
 
-  /** Makes a change. Waits while no leader is known, or while this new leader is not ready. */
+  /**
+   * Performs a membership change. Retries while no leader is known, or while this member is a new
+   * leader that isn't ready yet.
+   */
   CompletableFuture<Void> make(Change change) {
     CompletableFuture<Void> made = new CompletableFuture<>();
     attempt(change, made, System.nanoTime() + config.timing().proposal().toNanos());
@@ -108,7 +113,7 @@ final class MemberChanges {
   private CompletableFuture<Void> lead(Change change) {
     if (!leadership.leadsReady()) {
       return CompletableFuture.failedFuture(
-          new PeerError(PeerError.Code.NOT_LEADER, "this member doesn't lead"));
+          new PeerError(PeerError.Code.NOT_LEADER, "this member is not the leader"));
     }
     Members now = leadership.members();
     Members next;
@@ -133,9 +138,9 @@ final class MemberChanges {
   }
 
   /**
-   * Checks that the member to add runs at its address and belongs to this cluster. A slow member
-   * may take as long as a proposal. Fails at once if no process listens there, or if a different
-   * member does.
+   * Checks that the member to add is running at its address and belongs to this cluster. A slow
+   * member has until the proposal timeout to respond. Fails immediately if no process is listening
+   * at the address, or if a different member is.
    */
   private CompletableFuture<Boolean> checkReachable(Change change) {
     Duration atMost = config.timing().proposal();
@@ -162,7 +167,7 @@ final class MemberChanges {
     known.ifPresent(next::remove);
     boolean adds = change.kind() == Kind.ADD_LEARNER;
     if (adds == known.isPresent()) {
-      throw rejected(adds ? "it is a member already" : "it is no member");
+      throw rejected(adds ? "it is already a member" : "it is not a member");
     }
     Peer changed =
         switch (change.kind()) {
@@ -182,7 +187,7 @@ final class MemberChanges {
 
   private static Peer promoted(Peer known) throws PeerError {
     if (known.role() != Peer.Role.LEARNER) {
-      throw rejected("it is no learner");
+      throw rejected("it is not a learner");
     }
     return new Peer(known.id(), known.address(), Peer.Role.VOTER);
   }
@@ -192,8 +197,8 @@ final class MemberChanges {
   }
 
   /**
-   * Makes Ratis change the members. Ratis continues after the timeout while a new member catches
-   * up.
+   * Asks Ratis to change the membership. If a new member is still catching up, Ratis continues with
+   * the change after the timeout.
    */
   private CompletableFuture<Void> set(Members now, Members next) {
     Duration atMost = config.timing().proposal();
@@ -207,8 +212,9 @@ final class MemberChanges {
   }
 
   /**
-   * Waits until a majority of the old and of the next members has the log. Otherwise nothing could
-   * be committed after the change. Ratis waits only for new members.
+   * Waits until a majority of both the old and the new members have caught up with the log, because
+   * otherwise nothing could be committed after the change. Ratis itself waits only for newly added
+   * members.
    */
   private void awaitMajority(
       Members next, long committed, long deadlineNanos, CompletableFuture<Void> ready) {
@@ -221,7 +227,7 @@ final class MemberChanges {
     if (next.majority(id -> !behind.contains(id))) {
       ready.complete(null);
     } else if (System.nanoTime() - deadlineNanos >= 0) {
-      ready.completeExceptionally(rejected("too few of the members would have the log"));
+      ready.completeExceptionally(rejected("too few members would be up to date with the log after the change"));
     } else {
       Runnable again = () -> awaitMajority(next, committed, deadlineNanos, ready);
       var _ = threads.raft().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);

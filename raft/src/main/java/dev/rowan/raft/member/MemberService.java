@@ -22,8 +22,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the calls of other members while this one runs. Called by the Raft thread, and by others
- * for the application's calls.
+ * Handles calls from other members while this member is running. Called by the Raft thread, except
+ * that the application's calls arrive on other threads.
  */
 final class MemberService implements PeerService {
   private final long clusterId;
@@ -62,7 +62,7 @@ final class MemberService implements PeerService {
   @Override
   public @Nullable CompletableFuture<Payload> call(
       byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
-    // Older versions learn of their removal only by asking.
+    // MEMBER calls are exempt because older versions can learn of their removal only by asking.
     if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
       admission.check(from);
     }
@@ -77,7 +77,7 @@ final class MemberService implements PeerService {
       case Frame.READ_INDEX -> reads.lead(reader(from, body)).thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> longs(reads.confirm(body.readLong(), from));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
-      // A leader that was deposed may not know of the member yet.
+      // Confirm leadership first, because a deposed leader may not know that the member was added.
       case Frame.MEMBER ->
           reads
               .lead(ReadRound.Reader.UNKNOWN)
@@ -91,11 +91,11 @@ final class MemberService implements PeerService {
               .thenApply(reply -> Payload.ofBytes(reply.asReadOnlyByteBuffer()));
       case Frame.DISCOVER -> CompletableFuture.completedFuture(describe());
       default ->
-          throw new PeerError(PeerError.Code.FAILED, "this version of Rowan doesn't know the call");
+          throw new PeerError(PeerError.Code.FAILED, "this version of Rowan doesn't support the call");
     };
   }
 
-  /** Members of version 0.1 send no term. */
+  /** Parses a read index request. Members running version 0.1 don't send their term. */
   private static ReadRound.Reader reader(long from, ByteBuf body) {
     return body.isReadable()
         ? new ReadRound.Reader(from, body.readLong())
@@ -108,8 +108,8 @@ final class MemberService implements PeerService {
   }
 
   /**
-   * Whether a member was removed: the newest members are committed and lack it, and it isn't being
-   * added.
+   * Returns whether a member has been removed: the latest membership is committed and doesn't
+   * include it, and it isn't currently being added.
    */
   private boolean removed(long peerId) {
     Members members = leadership.members();
@@ -151,7 +151,7 @@ final class MemberService implements PeerService {
         .then(Payload.ofBytes(description.asReadOnlyByteBuffer()));
   }
 
-  /** When the last message from a leader arrived, as {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} at which the last message from a leader arrived. */
   long leaderContactNanos() {
     return leaderContactNanos;
   }

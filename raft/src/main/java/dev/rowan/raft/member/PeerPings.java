@@ -16,17 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pings each other member periodically, and logs when one stops answering. Runs on the Raft thread.
+ * Pings the other members periodically, and logs a warning when one stops responding. Runs on the
+ * Raft thread.
  */
 final class PeerPings {
   private static final Logger LOG = LoggerFactory.getLogger(PeerPings.class);
 
-  /** Interval between two pings of a member. etcd's. */
+  /** The interval between pings of a member, which is the same as in etcd. */
   private static final Duration PERIOD = Duration.ofSeconds(4);
 
   /**
-   * Missed pings in a row after which a warning is logged. The first ping may come before the
-   * member runs.
+   * The number of consecutive missed pings after which a warning is logged. One miss is tolerated
+   * because the first ping may be sent before the member has started.
    */
   private static final int MISSED_MAX = 2;
 
@@ -48,12 +49,12 @@ final class PeerPings {
         timer.scheduleWithFixedDelay(this::pingAll, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** An exception would end the periodic task. */
+  /** Pings all other members. Exceptions are caught because they would cancel the periodic task. */
   private void pingAll() {
     try {
       leadership.members().others(leadership.memberId()).forEach(this::ping);
     } catch (RuntimeException e) {
-      LOG.error("the other members cannot be pinged", e);
+      LOG.error("failed to ping the other members", e);
     }
   }
 

@@ -7,19 +7,20 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Accepts the proposals that followers of version 0.1 stream to this member while it leads. Later
- * versions propose only while they lead themselves.
+ * Accepts the proposals that followers running version 0.1 stream to this member while it is the
+ * leader. In later versions, only the leader proposes.
  *
- * <p>A stream begins with its session, its term and its first sequence number. After a broken
- * connection, a follower resends the proposals that it hasn't seen applied. This class appends each
- * number once and in order. Its state covers one term, and need not outlive the process.
+ * <p>A stream starts with its session, its term and its first sequence number. After a broken
+ * connection, a follower resends the proposals that it hasn't yet seen applied. This class appends
+ * each sequence number exactly once and in order. Its state covers a single term, and need not
+ * outlive the process.
  *
- * <p>Any thread. It may wait, as {@link Intake} does.
+ * <p>Thread-safe. Calls may block, like those of {@link Intake}.
  */
 final class ProposalStreams {
   private final Intake intake;
 
-  /** The next sequence number of each session, in {@link #term}. */
+  /** The next expected sequence number of each session in {@link #term}. */
   private final Map<Long, Long> expected = new HashMap<>();
 
   private long term;
@@ -29,9 +30,9 @@ final class ProposalStreams {
   }
 
   /**
-   * Begins a stream, or continues an earlier one of the same session and term.
+   * Starts a stream, or resumes an earlier stream with the same session and term.
    *
-   * @return false if this member doesn't lead in that term
+   * @return false if this member isn't the leader in that term
    */
   synchronized boolean begin(long session, long streamTerm, long firstSequence) {
     if (!intake.leads(streamTerm)) {
@@ -46,9 +47,9 @@ final class ProposalStreams {
   }
 
   /**
-   * Appends an entry, unless it was appended before.
+   * Appends an entry, unless it has already been appended.
    *
-   * @return false if the entry was rejected. Then the rest of the stream is rejected too
+   * @return false if the entry was rejected, in which case the rest of the stream is rejected too
    */
   synchronized boolean accept(EntryHeader header, ByteString entry) {
     boolean current = header.term() == term && intake.leads(term);

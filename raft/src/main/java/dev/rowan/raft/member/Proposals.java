@@ -21,19 +21,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's proposals while it leads. Each is appended to the log at most once, and stays here
- * until its outcome is known.
+ * Tracks the proposals that this member makes as the leader. Each proposal is appended to the log
+ * at most once, and is tracked until its outcome is known.
  *
- * <p>Terms never decrease along the log, and a proposal counts only in its own term ({@link
- * EntryHeader}). So the first applied entry of a later term decides all proposals of earlier ones:
+ * <p>Terms never decrease along the log, and a proposal takes effect only in its own term ({@link
+ * EntryHeader}). The first applied entry of a later term therefore decides the outcome of all
+ * proposals from earlier terms:
  *
  * <pre>
- * term 4   this member appends 1, 2 and 3 and is cut off. 1 is applied here
- * term 5   another one leads. Its log has 2, which is applied here, and then its first entry:
- *          3 is lost, and may be proposed again
+ * term 4   this member appends 1, 2 and 3, and is then partitioned. 1 is applied here
+ * term 5   the new leader's log contains 2, which is applied here, followed by that leader's
+ *          first entry. So 3 is lost, and may be proposed again
  * </pre>
  *
- * <p>Any thread proposes and appends. The applier and the Raft thread report the outcomes.
+ * <p>Any thread may propose and append. The applier and the Raft thread report the outcomes.
  */
 final class Proposals implements AutoCloseable {
   private final RaftConfig.Limits limits;
@@ -45,10 +46,13 @@ final class Proposals implements AutoCloseable {
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicLong openBytes = new AtomicLong();
 
-  /** Proposals that can't be appended yet: just after an election, or during a transfer. */
+  /**
+   * Proposals that can't be appended yet, either just after an election or during a leadership
+   * transfer.
+   */
   private final Deque<Proposal> waiting = new ConcurrentLinkedDeque<>();
 
-  /** Appended proposals whose outcome isn't known, in the order of the log. Guarded by itself. */
+  /** Appended proposals whose outcome isn't known yet, in log order. Guarded by itself. */
   private final Deque<Appended> appended = new ArrayDeque<>();
 
   /** Guarded by this object, which is locked while an entry is appended. */
@@ -80,7 +84,7 @@ final class Proposals implements AutoCloseable {
   CompletableFuture<LogPosition> propose(ByteString entry) {
     if (entry.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
-          "a proposal of %d bytes; at most %d".formatted(entry.size(), limits.entryBytesMax()));
+          "a proposal of %d bytes exceeds the limit of %d".formatted(entry.size(), limits.entryBytesMax()));
     }
     if (closed || !leadership.leads()) {
       return CompletableFuture.failedFuture(notAppended());
@@ -94,7 +98,7 @@ final class Proposals implements AutoCloseable {
           openBytes.addAndGet(-entry.size());
         });
     if (proposals > limits.waitingMax() || (proposals > 1 && bytes > limits.waitingBytesMax())) {
-      outcome.completeExceptionally(new RaftException.Busy("too many proposals wait for the log"));
+      outcome.completeExceptionally(new RaftException.Busy("too many proposals are pending"));
     } else {
       waiting.add(new Proposal(outcome, System.nanoTime() + timeoutNanos, entry));
       appendWaiting();
@@ -105,7 +109,7 @@ final class Proposals implements AutoCloseable {
   private RaftException notAppended() {
     return closed
         ? new RaftException.Stopped()
-        : new RaftException.NotProposed("this member doesn't lead");
+        : new RaftException.NotProposed("this member is not the leader");
   }
 
   private void appendWaiting() {
@@ -123,7 +127,10 @@ final class Proposals implements AutoCloseable {
     }
   }
 
-  /** Returns false if the log doesn't have the entry. The applier may report it before that. */
+  /**
+   * Appends a proposal, and returns false if it wasn't added to the log. The applier may report the
+   * outcome before this method returns.
+   */
   private boolean append(Proposal proposal) {
     Appended entry =
         new Appended(new EntryHeader(session, ++sequence, leadership.term()), proposal);
@@ -134,15 +141,16 @@ final class Proposals implements AutoCloseable {
       return true;
     }
     synchronized (appended) {
-      // If the entry is no longer queued, its outcome was reported already.
+      // If the entry is no longer queued, its outcome has already been reported.
       return !appended.removeLastOccurrence(entry);
     }
   }
 
   /**
-   * Reports an entry that was applied. Called by the applier after each one.
+   * Resolves the proposals whose outcome is decided by an applied entry. Called by the applier
+   * after each entry.
    *
-   * @param header null for Ratis' own entries
+   * @param header the entry's header, or null for Ratis' internal entries
    */
   void applied(LogPosition position, @Nullable EntryHeader header) {
     Predicate<Appended> decided =
@@ -153,7 +161,7 @@ final class Proposals implements AutoCloseable {
       } else {
         next.proposal.outcome.completeExceptionally(
             new RaftException.NotProposed(
-                "another leader was elected, and its log lacks the entry"));
+                "another leader was elected, and its log doesn't contain the entry"));
       }
     }
   }
@@ -166,13 +174,14 @@ final class Proposals implements AutoCloseable {
   }
 
   /**
-   * Fails the open proposals as unknown, because the installed snapshot may contain any of them.
+   * Fails all appended proposals with an unknown outcome, because the installed snapshot may
+   * contain any of them.
    */
   void installed() {
     failAsUnknown(any -> true);
   }
 
-  /** Fails expired proposals, and appends those that wait. Never waits. */
+  /** Fails expired proposals, and schedules the queued ones to be appended. Never blocks. */
   void check() {
     failAsUnknown(first -> first.proposal.late());
     failWaiting(proposal -> proposal.late() || !leadership.leads());
@@ -184,7 +193,7 @@ final class Proposals implements AutoCloseable {
   private void failAsUnknown(Predicate<Appended> due) {
     for (Appended next = take(due); next != null; next = take(due)) {
       next.proposal.outcome.completeExceptionally(
-          new RaftException.UnknownOutcome("the outcome of the proposal isn't known"));
+          new RaftException.UnknownOutcome("the outcome of the proposal is unknown"));
     }
   }
 

@@ -28,20 +28,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Opens members, and reads the directories of members that aren't open. */
+/** Static methods that start a member, and that read the directory of a stopped member. */
 public final class RaftMembers {
   private RaftMembers() {}
 
-  /** Receives the proposals in a log, in their order, as {@link RaftStateMachine#apply} would. */
+  /** Receives the proposals in a log in order, as {@link RaftStateMachine#apply} would. */
   @FunctionalInterface
   public interface LoggedProposals {
     void apply(LogPosition position, ByteString proposal) throws IOException;
   }
 
   /**
-   * Opens the directory and the port, and joins the cluster. Returns before a leader is known.
+   * Opens the directory and the peer port, and joins the cluster. Doesn't wait until a leader is
+   * known.
    *
-   * @param calls answers {@link RaftMember#call} and {@link #discover} of others
+   * @param calls handles the {@link RaftMember#call} and {@link #discover} requests of other
+   *     processes
    */
   public static RaftMember open(
       RaftConfig config, RaftStateMachine machine, LeadershipListener listener, PeerCalls calls)
@@ -50,12 +52,12 @@ public final class RaftMembers {
   }
 
   /**
-   * Queries the member at an address for its identity, and blocks on the answer. Needs no leader.
-   * For processes that aren't members yet.
+   * Queries the member at an address for its identity, and blocks until it responds. This works
+   * without a leader, and is intended for processes that aren't members yet.
    *
-   * @param address the place of a {@link PeerAddress}
-   * @param tls null for plain TCP
-   * @param atMost longest wait. It ends after 2 s if no process accepts the connection
+   * @param address host:port or a unix socket, as in {@link PeerAddress}
+   * @param tls the TLS settings, or null for plain TCP
+   * @param atMost the timeout. The call fails after 2 s if no process accepts the connection
    */
   public static Discovered discover(String address, @Nullable PeerTls tls, Duration atMost)
       throws RaftException.NotDiscovered, InterruptedException {
@@ -63,9 +65,9 @@ public final class RaftMembers {
   }
 
   /**
-   * Like the other {@code discover}.
+   * Like the other {@code discover} method, but can be cancelled.
    *
-   * @param givenUp ends the wait when it is completed
+   * @param givenUp cancels the wait when it is completed
    */
   public static Discovered discover(
       String address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
@@ -74,8 +76,8 @@ public final class RaftMembers {
   }
 
   /**
-   * A snapshot from another member that was received before the last stop, and that the state
-   * machine will install when the member is opened.
+   * Returns the snapshot, if any, that was received from another member before the last shutdown.
+   * The state machine will install it when the member is opened.
    */
   public static Optional<Path> received(Path folder) throws RaftException {
     try {
@@ -86,21 +88,21 @@ public final class RaftMembers {
   }
 
   /**
-   * Reads the cluster and the member that a directory belongs to.
+   * Returns the identity of the cluster and the member that a directory belongs to.
    *
-   * @param folder as in {@link RaftConfig}; need not exist
-   * @return null if the directory has no member yet
-   * @throws RaftException.WrongFolder if the file is unreadable
+   * @param folder the directory as in {@link RaftConfig}; it need not exist
+   * @return null if the directory doesn't belong to a member yet
+   * @throws RaftException.WrongFolder if the identity file is unreadable
    */
   public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
     return RaftFolder.identity(folder);
   }
 
   /**
-   * Reads the proposals after a position from the log of a member that doesn't run. The last ones
-   * may not be committed. Changes no file.
+   * Reads the proposals after a position from the log of a stopped member, without modifying any
+   * files. The last proposals may not have been committed.
    *
-   * @throws RaftException.DamagedLog if one of them may be missing
+   * @throws RaftException.DamagedLog if any of these proposals may be missing
    */
   public static void replay(
       Path folder, MemberIdentity identity, LogPosition applied, LoggedProposals proposals)
@@ -120,20 +122,23 @@ public final class RaftMembers {
         });
   }
 
-  /** Whether a directory has a member, without reading its file. The directory need not exist. */
+  /**
+   * Returns whether a directory belongs to a member, without reading the identity file. The
+   * directory need not exist.
+   */
   public static boolean hasMember(Path folder) {
     return IdentityFile.isIn(folder);
   }
 
   /**
-   * Reads whether a directory's member has begun a log, and the first members. The directory need not
-   * exist.
+   * Returns whether the member in a directory has created its log, together with the initial
+   * members. The directory need not exist.
    */
   public static Beginning beginning(Path folder) throws IOException {
     return IdentityFile.beginning(folder);
   }
 
-  /** Assigns a directory to a member, durably. Creates the directory if it is missing. */
+  /** Durably assigns a directory to a member. Creates the directory if it is missing. */
   public static void give(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     IdentityFile.write(folder, identity, beginning);
@@ -145,10 +150,11 @@ public final class RaftMembers {
   }
 
   /**
-   * Checks that a new member may take a directory. Changes nothing.
+   * Checks that a new member may use a directory. Doesn't modify the directory.
    *
-   * @param folder has no {@linkplain #identity member}; need not exist
-   * @throws RaftException.WrongFolder if it holds data
+   * @param folder a directory that doesn't belong to a {@linkplain #identity member}; it need not
+   *     exist
+   * @throws RaftException.WrongFolder if the directory contains data
    */
   public static void checkUnused(Path folder) throws RaftException {
     try {

@@ -44,11 +44,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member: opens its parts, runs their periodic work, and closes them. Any thread. */
+/**
+ * A running Raft member, which opens its components, runs their periodic tasks, and closes them.
+ * Thread-safe.
+ */
 final class RaftNode implements RaftMember, Ratis.Events {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
-  /** Allowance for a message's bytes other than its entries. */
+  /** The space allowed in a message for everything other than its entries. */
   private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
   private final RaftConfig config;
@@ -72,7 +75,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private final EarlyElection earlyElection;
   private final CompletableFuture<RaftStop> stopped = new CompletableFuture<>();
 
-  /** The term and leader that the listener was notified of last. Used by the Raft thread. */
+  /** The term and leader that were last reported to the listener. Used by the Raft thread. */
   private long notifiedTerm = -1;
 
   private long notifiedLeader;
@@ -154,12 +157,12 @@ final class RaftNode implements RaftMember, Ratis.Events {
           proposals.close();
           reads.close();
           calls.close();
-          // Otherwise it would stay a leader that commits nothing.
+          // Without closing Ratis, the member could remain a leader that commits nothing.
           Thread _ = ratis.beginClosing();
         });
   }
 
-  /** Runs on the Raft thread, once a heartbeat. */
+  /** Performs the periodic checks. Runs on the Raft thread once per heartbeat interval. */
   private void tick() {
     try {
       if (leadership.alive()) {
@@ -172,14 +175,17 @@ final class RaftNode implements RaftMember, Ratis.Events {
       } else if (removal.leftLog()) {
         removed();
       } else {
-        failed(new IllegalStateException("Ratis closed the member; the lines before say why"));
+        failed(new IllegalStateException("Ratis closed the member; see the preceding log lines for the reason"));
       }
     } catch (RuntimeException | Error e) {
       failed(e);
     }
   }
 
-  /** Runs on the Raft thread. */
+  /**
+   * Notifies the listener if the term or the leader has changed, and checks the pending proposals.
+   * Runs on the Raft thread.
+   */
   private void report() {
     long term = leadership.term();
     long leader = leadership.leaderId();
@@ -215,7 +221,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   @Override
   public void failed(Throwable cause) {
     if (stopped.complete(new RaftStop.Failed(cause))) {
-      LOG.error("the member cannot go on", cause);
+      LOG.error("the member cannot continue", cause);
     }
   }
 
@@ -338,12 +344,17 @@ final class RaftNode implements RaftMember, Ratis.Events {
     parts.close();
   }
 
-  /** Logs why a member has no leader, with the facts that the runbook needs. Raft thread. */
+  /**
+   * Logs why a member has no leader, with the details that the runbook refers to. Used by the Raft
+   * thread.
+   */
   private static final class LeaderlessWarning {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderlessWarning.class);
 
-    /** Election timeouts before the first warning, and between two. */
+    /**
+     * The number of election timeouts before the first warning, and between subsequent warnings.
+     */
     private static final int FIRST = 6;
 
     private static final int AGAIN = 30;
@@ -361,7 +372,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
     }
 
     /**
-     * @param leaderContactNanos when the last message from a leader arrived
+     * Logs a warning if one is due.
+     *
+     * @param leaderContactNanos the time at which the last message from a leader arrived
      */
     void check(long leaderContactNanos) {
       long now = System.nanoTime();

@@ -21,13 +21,16 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Gets the index that a member must have applied before it may answer a linearizable read. The
- * leader finds it by a {@link ReadRound}.
+ * Obtains the index that a member must have applied before it may serve a linearizable read. The
+ * leader determines this index with a {@link ReadRound}.
  *
- * <p>Any thread; nothing waits.
+ * <p>Thread-safe and non-blocking.
  */
 final class ReadIndex implements AutoCloseable {
-  /** Most reads that wait for an index. The application lets many reads share one. */
+  /**
+   * The maximum number of pending index requests. The application shares one request among many
+   * reads.
+   */
   private static final int WAITING_MAX = 1_000;
 
   private static final long RETRY_MILLIS = 10;
@@ -63,12 +66,12 @@ final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Requests the index from the leader. Retries until a leader answers or the request times out.
+   * Requests the index from the leader. Retries until a leader responds or the request times out.
    */
   CompletableFuture<Long> ask() {
     if (waiting.size() >= WAITING_MAX) {
       return CompletableFuture.failedFuture(
-          new RaftException.Busy("too many reads wait for the leader"));
+          new RaftException.Busy("too many reads are waiting for the leader"));
     }
     CompletableFuture<Long> index = new CompletableFuture<>();
     long number = numbers.incrementAndGet();
@@ -92,10 +95,12 @@ final class ReadIndex implements AutoCloseable {
         askLeader()
             .whenComplete((known, thrown) -> {
               if (thrown == null && known < own) {
-                // Two clusters with the same ids and terms, as after a restore with the old token.
+                // This means that two clusters have the same ids and terms, for example after a
+                // restore that reused the old token.
                 failed.accept(
                     new OtherStoreException(
-                        "the leader has committed entry %d, and this member has applied entry %d"
+                        ("the leader has committed only up to entry %d, but this member "
+                            + "has applied entry %d")
                             .formatted(known, own)));
                 index.completeExceptionally(new RaftException.Stopped());
               } else if (thrown == null) {
@@ -103,7 +108,7 @@ final class ReadIndex implements AutoCloseable {
               } else if (System.nanoTime() - deadlineNanos >= 0) {
                 index.completeExceptionally(
                     new RaftException.NoLeader(
-                        "no leader answered in time: " + PeerError.of(thrown).getMessage()));
+                        "no leader responded in time: " + PeerError.of(thrown).getMessage()));
               } else {
                 retry(index, deadlineNanos);
               }
@@ -111,7 +116,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private CompletableFuture<Long> askLeader() {
-    // A member has the later term before it votes in it. So the term alone confirms its leader.
+    // A member moves to a later term before it votes in that term, so sending its current term is
+    // enough to confirm the leader.
     long term = leadership.term();
     long leader = leadership.leaderId();
     if (leader == 0) {
@@ -131,13 +137,16 @@ final class ReadIndex implements AutoCloseable {
     }
   }
 
-  /** Answers as the leader, for any member. Fails if a majority doesn't confirm the leadership. */
+  /**
+   * Determines the read index as the leader, on behalf of any member. Fails unless a majority
+   * confirms that this member is still the leader.
+   */
   CompletableFuture<Long> lead(ReadRound.Reader reader) {
     long term = leadership.term();
     boolean ready = leadership.leadsReady();
     ReadRound.View view = new ReadRound.View(term, leadership.commitIndex(), leadership.members());
     if (!ready || leadership.term() != term) {
-      return rejected("this member doesn't lead");
+      return rejected("this member is not the leader");
     }
     return ReadRound.index(
             leadership.memberId(),
@@ -150,7 +159,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Answers a leader's check. Returns the term if this member follows that leader in it, else 0.
+   * Responds to a leader's request for confirmation. Returns the term if this member follows that
+   * leader in that term, and 0 otherwise.
    */
   long confirm(long term, long from) {
     return leadership.leaderId() == from && leadership.term() == term ? term : 0;

@@ -9,26 +9,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 
 /**
- * One round of confirmations, by which a leader finds the index for linearizable reads.
+ * One round of confirmations, by which a leader determines the index for linearizable reads.
  *
- * <p>The leader takes its commit index and then checks whether the voters are still in its term. If
- * a majority is, no other leader was elected before the read began. So the commit index covers
- * every entry that was acknowledged by then. This needs no clock. Ratis has such a round too, but
- * reuses an earlier one if nothing was committed since.
+ * <p>The leader notes its commit index and then checks whether the voters are still in its term. If
+ * a majority is, no other leader was elected before the read started, so the commit index covers
+ * every entry that had been acknowledged by then. This doesn't rely on clocks. Ratis implements
+ * such a round too, but it reuses an earlier round if nothing has been committed since.
  *
- * <p>A follower sends its term with its request for the index, which counts as its confirmation.
- * Among three voters, the follower and the leader are a majority, so the leader makes no call.
+ * <p>A follower includes its term in its request for the index, which serves as its confirmation.
+ * With three voters, the follower and the leader form a majority, so the leader doesn't need to
+ * make any call.
  *
- * <p>Any thread; nothing waits.
+ * <p>Thread-safe and non-blocking.
  */
 final class ReadRound {
   /**
-   * The member that wants the index.
+   * The member that requests the index.
    *
-   * @param term in which it followed this leader after its reads had begun; 0 if that isn't known
+   * @param term the term in which the member followed this leader after its reads had started, or 0
+   *     if that is unknown
    */
   record Reader(long id, long term) {
-    /** A reader that confirms nothing. */
+    /** A reader whose request doesn't serve as a confirmation. */
     static final Reader UNKNOWN = new Reader(0, 0);
   }
 
@@ -38,10 +40,11 @@ final class ReadRound {
   private ReadRound() {}
 
   /**
-   * Finds the index. Fails if too few voters confirm.
+   * Determines the read index. Fails if too few voters confirm the leader.
    *
-   * @param view of the leader, which has applied the first entry of its term
-   * @param ask gets the answer of another voter: the term if it is still in it, or else 0
+   * @param view the state of the leader, which must have applied the first entry of its term
+   * @param ask queries another voter, which returns the leader's term if it is still in that term,
+   *     and 0 otherwise
    */
   static CompletableFuture<Long> index(
       long self, View view, Reader reader, LongFunction<CompletableFuture<Long>> ask) {
@@ -67,7 +70,7 @@ final class ReadRound {
                   index.complete(view.commitIndex());
                 } else if (open.decrementAndGet() == 0) {
                   index.completeExceptionally(
-                      new IllegalStateException("too few members confirm the leader"));
+                      new IllegalStateException("too few members confirmed the leader"));
                 }
               });
     }

@@ -12,8 +12,8 @@ import java.time.Duration;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * Detects that the other members removed this one. They stop sending to a removed member, so this
- * member queries them. Used by the Raft thread.
+ * Detects that this member has been removed from the cluster. The other members stop sending
+ * messages to a removed member, so it has to query them. Used by the Raft thread.
  */
 final class RemovalCheck {
   private final Leadership leadership;
@@ -23,7 +23,10 @@ final class RemovalCheck {
   private final Duration election;
   private long askedNanos = System.nanoTime();
 
-  /** Set once committed members included this one. Until then it waits to be added. */
+  /**
+   * Whether a committed membership has ever included this member. Until then, the member is waiting
+   * to be added.
+   */
   private boolean wasMember;
 
   /**
@@ -39,10 +42,11 @@ final class RemovalCheck {
   }
 
   /**
-   * Queries the others once an election timeout, if no leader has sent a message for two timeouts.
+   * Queries the other members once per election timeout, if no leader has sent a message for two
+   * timeouts.
    *
-   * @param leaderContactNanos when the last message from a leader arrived, as {@link
-   *     System#nanoTime}
+   * @param leaderContactNanos the {@link System#nanoTime} at which the last message from a leader
+   *     arrived
    */
   void check(long leaderContactNanos) {
     if (links.refusedAsRemoved()) {
@@ -73,14 +77,17 @@ final class RemovalCheck {
   private boolean isCommittedMember() {
     LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
     if (applied == null) {
-      // It may be one of the first members of a new quorum.
+      // This member may be one of the initial members of a new quorum.
       return leadership.members().index() < 0 && leadership.member();
     }
     return Peers.ofOldAndNew(applied.getConfigurationEntry()).stream()
         .anyMatch(peer -> peer.id() == leadership.memberId());
   }
 
-  /** Whether this member's own log has begun its removal. Ratis then closes itself. */
+  /**
+   * Returns whether this member's own log contains an entry that starts its removal. Ratis shuts
+   * itself down in that case.
+   */
   boolean leftLog() {
     return wasMember
         && leadership.members().peers().stream()

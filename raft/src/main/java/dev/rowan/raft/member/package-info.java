@@ -1,4 +1,7 @@
-/** A member: proposals, reads, changes of members, and answers to other members. */
+/**
+ * Implements a Raft member: proposals, linearizable reads, membership changes, and the handling of
+ * calls from other members.
+ */
 @NullMarked
 package dev.rowan.raft.member;
 

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Ratis requests to change the members or the leader. Any thread. The futures fail with a
- * {@link PeerError}.
+ * Sends Ratis the requests that change the membership or the leader. Thread-safe. The returned
+ * futures fail with a {@link PeerError}.
  */
 public final class Administration {
   private static final Logger LOG = LoggerFactory.getLogger(Administration.class);
@@ -60,7 +60,7 @@ public final class Administration {
     election = config.timing().election();
   }
 
-  /** Changes the members, unless they have changed since they were read. */
+  /** Changes the membership, unless it has changed since {@code now} was read. */
   public CompletableFuture<Void> change(Members now, List<Peer> next, int priority) {
     SetConfigurationRequest.Arguments arguments =
         SetConfigurationRequest.Arguments.newBuilder()
@@ -75,7 +75,10 @@ public final class Administration {
             new SetConfigurationRequest(client, self, group, CallId.getAndIncrement(), arguments)));
   }
 
-  /** Transfers leadership. Ratis accepts no entries meanwhile, for one election timeout at most. */
+  /**
+   * Transfers leadership. During the transfer, Ratis rejects new entries for at most one election
+   * timeout.
+   */
   public CompletableFuture<Void> transfer(long peerId) {
     return transfer(Peers.id(peerId));
   }
@@ -114,19 +117,19 @@ public final class Administration {
     return switch (thrown) {
       case CompletionException wrapped -> error(wrapped.getCause());
       case ReconfigurationInProgressException _, SetConfigurationException _ ->
-          new PeerError(PeerError.Code.REFUSED, "another change is under way");
+          new PeerError(PeerError.Code.REFUSED, "another membership change is in progress");
       case ReconfigurationTimeoutException _ ->
-          new PeerError(PeerError.Code.REFUSED, "the new member doesn't catch up");
+          new PeerError(PeerError.Code.REFUSED, "the new member did not catch up in time");
       case null, default -> new PeerError(PeerError.Code.FAILED, String.valueOf(thrown));
     };
   }
 
   /**
-   * Stands for election at once, with the request that a leader sends for a transfer. Does nothing
-   * if this member has voted since its last entry.
+   * Starts an election immediately, by sending Ratis the same request that a leader sends for a
+   * transfer. Does nothing if this member has voted since its last entry.
    *
-   * @param leader the lost leader; 0 if none is known
-   * @return whether it stands
+   * @param leader the leader that was lost, or 0 if none is known
+   * @return whether the election was started
    */
   public CompletableFuture<Boolean> stand(long leader, long term) {
     return CompletableFuture.supplyAsync(() -> standNow(leader, term), thread);
@@ -152,7 +155,7 @@ public final class Administration {
           .getServerReply()
           .getSuccess();
     } catch (IOException e) {
-      LOG.debug("this member could not stand for election", e);
+      LOG.debug("this member could not start an election", e);
       return false;
     }
   }

@@ -32,22 +32,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the leader's entries to one other member.
+ * Replicates the leader's entries to one other member.
  *
- * <p>At most one append with entries is in flight. Further entries go with the next append, so a
- * busy quorum needs one fsync for many entries. One heartbeat may be in flight at the same time. It
- * carries the commit index, but no entries. A heartbeat is sent as soon as the commit index moves,
- * because the other member needs that index to answer its clients. A heartbeat also reaches a
- * member whose disk is slow.
+ * <p>At most one append with entries is in flight. Further entries are batched into the next
+ * append, so that a busy quorum needs only one fsync for many entries. One heartbeat, which carries
+ * the commit index but no entries, may be in flight at the same time. A heartbeat is sent as soon
+ * as the commit index advances, because the other member needs that index to respond to its
+ * clients. Heartbeats also get through to a member whose disk is slow.
  *
- * <p>While the member keeps up, any thread with a new entry or commit index sends it. Otherwise the
- * appender's own thread sends, because it may have to read files. No thread takes Ratis' lock: a
- * leader that steps down holds that lock while it waits for its appenders.
+ * <p>While the member keeps up, a new entry or commit index is sent by whichever thread produced
+ * it. Otherwise the appender's own thread does the sending, because it may have to read files. No
+ * thread acquires Ratis' lock, because a leader that is stepping down holds that lock while it
+ * waits for its appenders.
  */
 final class Appender extends LogAppenderBase {
   private static final Logger WARNINGS = LoggerFactory.getLogger(Appender.class);
 
-  /** Entries that a member may lack while it keeps up. Ratis has them in memory. */
+  /**
+   * The maximum number of entries by which a member may lag and still be considered to keep up.
+   * Ratis has these entries in memory.
+   */
   private static final long BEHIND_MAX = 64;
 
   private final PeerRpc rpc;
@@ -56,19 +60,22 @@ final class Appender extends LogAppenderBase {
 
   private final Semaphore wake = new Semaphore(0);
 
-  /** Handlers of replies that have arrived. */
+  /** The pending handlers for replies that have arrived. */
   private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean started;
   private volatile long contactNanos = System.nanoTime();
 
-  /** Guards the fields below. Only the appender's thread waits for it. */
+  /** Guards the fields below. Only the appender's thread blocks on this lock. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Whether entries or the offer of a snapshot are in flight. */
+  /** Whether an append with entries, or a snapshot offer, is in flight. */
   private boolean entriesUnderWay;
 
-  /** Set from a failed call until the next answer. Only heartbeats are sent meanwhile. */
+  /**
+   * Set when a call fails, and cleared by the next response. Only heartbeats are sent while it is
+   * set.
+   */
   private boolean unreachable;
 
   private boolean heartbeatUnderWay;
@@ -130,7 +137,10 @@ final class Appender extends LogAppenderBase {
     return getRaftLog().getNextIndex() - next <= BEHIND_MAX && next > getRaftLog().getStartIndex();
   }
 
-  /** Ratis' own signal is lost if the thread isn't waiting at that moment. */
+  /**
+   * Wakes the appender's thread. Ratis' own signal isn't used because it is lost if the thread
+   * isn't currently waiting.
+   */
   private void wake() {
     if (wake.availablePermits() == 0) {
       wake.release();
@@ -150,7 +160,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  /** Runs the due work, and returns the nanoseconds until more work is due. */
+  /** Runs the work that is due, and returns the number of nanoseconds until more work is due. */
   private long work() throws IOException {
     lock.lock();
     try {
@@ -175,7 +185,9 @@ final class Appender extends LogAppenderBase {
     }
   }
 
-  /** Stops the member. Ratis would start another appender, which would fail too. */
+  /**
+   * Stops this member, because Ratis would otherwise start another appender that would fail too.
+   */
   private void failed(Throwable cause) {
     if (isRunning()) {
       rpc.failed(cause);
@@ -188,7 +200,7 @@ final class Appender extends LogAppenderBase {
     return Math.max(due, silentUntilNanos - now);
   }
 
-  /** Whether the member waits to be added. */
+  /** Returns whether the other member is waiting to be added to the cluster. */
   boolean isStaged() {
     return isRunning() && getLeaderState().isFollowerBootstrapping(getFollower());
   }
@@ -203,7 +215,8 @@ final class Appender extends LogAppenderBase {
     long bytesMax = rpc.appendBytesMax(peerId);
     List<LogEntryProto> entries = follows ? readEntries(getRaftLog(), first, bytesMax) : List.of();
     if (entries.isEmpty()) {
-      // A member whose log ends right before this one's can be compared only with the state.
+      // If the member's log ends just before the start of this log, its last entry can be checked
+      // only against the state machine's position.
       long start = getRaftLog().getStartIndex();
       offerSnapshot(getPrevious(start) == null ? start + 1 : start);
       return;
@@ -222,7 +235,7 @@ final class Appender extends LogAppenderBase {
         });
   }
 
-  /** Sends a snapshot in place of an entry that is too large for the member. */
+  /** Sends a snapshot instead of an entry that is too large for the member. */
   private void skipLarge(long index) {
     if (index != warnedIndex) {
       warnedIndex = index;
@@ -231,8 +244,9 @@ final class Appender extends LogAppenderBase {
           .addKeyValue("member", getFollower().getId())
           .addKeyValue("entry", index)
           .log(
-              "an entry is too large for a member, which gets a copy of the store once the entry"
-                  + " is committed. Give all members the same --max-request-bytes");
+              "an entry is too large for a member, which will receive a copy of the store"
+                  + " once the entry is committed. Give all members the same "
+                  + "--max-request-bytes");
     }
     if (getServer().getInfo().getLastAppliedIndex() >= index) {
       offerSnapshot(index + 1);
@@ -261,8 +275,8 @@ final class Appender extends LogAppenderBase {
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
     AppendEntriesRequestProto request = request(entries, previous);
-    // Check this last, because Ratis stops its appenders before another leader's entries can be in
-    // the log.
+    // This check comes last, because Ratis stops its appenders before another leader's entries can
+    // appear in the log.
     return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
   }
 
@@ -272,7 +286,7 @@ final class Appender extends LogAppenderBase {
         .newAppendEntriesRequestProto(getFollower(), entries, previous, CallId.getAndIncrement());
   }
 
-  /** Runs a handler once the reply is there. It gets null if the call failed. */
+  /** Runs a handler once the reply has arrived. The handler receives null if the call failed. */
   private <T> void onReply(CompletableFuture<T> call, Consumer<@Nullable T> handler) {
     var _ =
         call.whenComplete((reply, failure) -> {
@@ -282,10 +296,10 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * Handles the answer to entries, or to a heartbeat.
+   * Handles the response to an append or a heartbeat.
    *
-   * @param first the entry after the request's previous entry
-   * @param last the last entry that was sent; -1 for a heartbeat
+   * @param first the index that follows the request's previous entry
+   * @param last the index of the last entry that was sent, or -1 for a heartbeat
    */
   private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
     if (reply == null) {
@@ -305,9 +319,9 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * How much of the log up to an entry is on the other member's disk, from its answer to a
-   * heartbeat. The member has the entry, but perhaps only in memory. Its commit index needs no
-   * proof, and is all that members of version 0.1 send.
+   * Returns the highest index, up to {@code index}, that a heartbeat response shows to be on the
+   * other member's disk. The member has the entry at {@code index}, but possibly only in memory.
+   * Its commit index can always be trusted, and is all that members running version 0.1 send.
    */
   private static long durable(long index, AppendEntriesReplyProto reply) {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));
@@ -323,7 +337,7 @@ final class Appender extends LogAppenderBase {
   private void rewindNextIndex(long first, long wanted) {
     FollowerInfo follower = getFollower();
     if (first == follower.getMatchIndex() + 1 && wanted < first) {
-      // The member has lost its disk.
+      // The member no longer has entries that it acknowledged, so it must have lost its data.
       follower.setSnapshotIndex(RaftLog.INVALID_LOG_INDEX);
     }
     follower.setNextIndex(getNextIndexForInconsistency(first, wanted));
@@ -331,7 +345,9 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * @param start the first entry that the member can get without a snapshot
+   * Tells the member to fetch a snapshot.
+   *
+   * @param start the index of the first entry that the member can receive without a snapshot
    */
   private void offerSnapshot(long start) {
     entriesUnderWay = true;
@@ -359,7 +375,8 @@ final class Appender extends LogAppenderBase {
     }
     recordContact();
     switch (reply.getResult()) {
-      // The member's own entries count once an append has compared them.
+      // The match index stays unchanged until an append has compared the member's entries with the
+      // leader's.
       case ALREADY_INSTALLED -> getFollower().setNextIndex(reply.getSnapshotIndex() + 1);
       case SNAPSHOT_INSTALLED -> {
         getFollower().setSnapshotIndex(reply.getSnapshotIndex());
@@ -389,13 +406,16 @@ final class Appender extends LogAppenderBase {
     pause();
   }
 
-  /** Sends nothing to the member for one heartbeat. */
+  /** Stops sending to the member for one heartbeat interval. */
   private void pause() {
     commitSent = RaftLog.INVALID_LOG_INDEX;
     silentUntilNanos = System.nanoTime() + heartbeatNanos;
   }
 
-  /** Reads as many entries as fit into an append; none if the first one was deleted. */
+  /**
+   * Reads as many entries as fit into one append. Returns an empty list if the first entry has been
+   * deleted.
+   */
   private static List<LogEntryProto> readEntries(RaftLog log, long first, long bytesMax)
       throws IOException {
     List<LogEntryProto> entries = new ArrayList<>();
@@ -411,14 +431,17 @@ final class Appender extends LogAppenderBase {
     return entries;
   }
 
-  /** Returns null if the entry was deleted. Fails if its file is missing or damaged. */
+  /**
+   * Reads an entry, or returns null if it has been deleted. Throws if its file is missing or
+   * damaged.
+   */
   private static @Nullable LogEntryProto entry(RaftLog log, long index) throws IOException {
     try {
       LogEntryProto entry = log.get(index);
       if (entry != null || index < log.getStartIndex()) {
         return entry;
       }
-      throw new IOException("entry " + index + " is missing in its file");
+      throw new IOException("entry " + index + " is missing from its file");
     } catch (IOException e) {
       if (index < log.getStartIndex()) {
         return null;

@@ -16,12 +16,15 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes all calls of the {@link RaftStateMachine} that change it, one at a time. A failure stops
- * the member, and later entries are skipped. No exception reaches Ratis, because Ratis would close
- * itself and could hang.
+ * Serializes all calls that modify the {@link RaftStateMachine}. A failure stops the member, and
+ * later entries are skipped. Exceptions are never propagated to Ratis, because Ratis would shut
+ * itself down and could hang.
  */
 final class Applier implements AutoCloseable {
-  /** How long an applied entry may wait until it is stored, and how many bytes of them. */
+  /**
+   * Applied entries are stored after at most this delay, or once they add up to {@code
+   * STORE_BYTES}.
+   */
   private static final Duration STORE_AFTER = Duration.ofMillis(50);
 
   private static final long STORE_BYTES = 1 << 20;
@@ -36,7 +39,10 @@ final class Applier implements AutoCloseable {
   private volatile LogPosition persisted;
   private volatile boolean stopped;
 
-  /** Bytes of entries since the last persist, and since the last store. Guarded by this object. */
+  /**
+   * The size of the entries applied since the last persist, and since the last store. Guarded by
+   * this object.
+   */
   private long unpersistedBytes;
 
   private long unstoredBytes;
@@ -66,7 +72,7 @@ final class Applier implements AutoCloseable {
     return applied;
   }
 
-  /** The position from which the state needs no log after a crash. */
+  /** Returns the position up to which the state survives a crash without the log. */
   LogPosition persisted() {
     return persisted;
   }
@@ -92,7 +98,10 @@ final class Applier implements AutoCloseable {
     });
   }
 
-  /** Returns the header of a proposal; null for Ratis' own entries. */
+  /**
+   * Applies an entry to the state machine. Returns the proposal's header, or null for Ratis'
+   * internal entries.
+   */
   private @Nullable EntryHeader change(LogEntryProto entry, LogPosition position)
       throws IOException {
     if (entry.hasStateMachineLogEntry()) {
@@ -107,7 +116,8 @@ final class Applier implements AutoCloseable {
     }
     RaftConfigurationProto members = entry.getConfigurationEntry();
     if (entry.hasConfigurationEntry()) {
-      // Ratis only logs a failure to write the members, and the state may outlive this entry.
+      // Save the membership here, because Ratis merely logs a failure to write it, and the state
+      // may outlive this entry.
       files.keepMembers(entry);
     }
     if (members.getPeersCount() > 0 && members.getOldPeersCount() == 0) {
@@ -146,10 +156,14 @@ final class Applier implements AutoCloseable {
     unstoredBytes = 0;
   }
 
-  /** Replaces the state with a later one. If that fails, the next start installs the file. */
+  /**
+   * Replaces the state with a received snapshot. If that fails, the snapshot file is installed at
+   * the next startup.
+   */
   void install(ReceivedState snapshot, LogEntryProto members) {
     run(() -> {
-      // Ratis may have overwritten the members with those of an entry that it applied meanwhile.
+      // In the meantime, Ratis may have overwritten the saved membership with that of an entry that
+      // it applied.
       files.keepMembers(members);
       machine.install(snapshot.file(), snapshot.position());
       applied = snapshot.position();
@@ -159,7 +173,7 @@ final class Applier implements AutoCloseable {
     persisted = snapshot.position();
   }
 
-  /** Stops after the current entry. Nothing calls the state machine after the return. */
+  /** Stops after the current entry. The state machine is never called after this method returns. */
   @Override
   public void close() {
     stopped = true;

@@ -4,18 +4,23 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Lengthens the election timeout while votes arrive too late. A vote costs three fsyncs in a row,
- * so on slow disks a candidate would never get one in time. Only the upper end of the random
- * timeout changes, and only until there is a leader. Any thread.
+ * Extends the election timeout while votes arrive too late. A vote requires three consecutive
+ * fsyncs, so on slow disks a candidate would never receive one in time. Only the upper bound of the
+ * random timeout changes, and only until a leader is known. Thread-safe.
  */
 final class ElectionTimeout {
-  /** The candidate syncs its directory, and the voter both its vote and its directory. */
+  /**
+   * The candidate syncs its directory, and the voter syncs both its vote file and its directory.
+   */
   static final int FSYNCS_PER_VOTE = 3;
 
-  /** How many election timeouts a candidate waits at most. */
+  /** The longest that a candidate waits, as a multiple of the configured election timeout. */
   private static final int ELECTIONS_MAX = 12;
 
-  /** Most of the random timeouts must be long enough. */
+  /**
+   * The ratio of the upper bound to the duration of a vote, chosen so that most of the random
+   * timeouts are long enough.
+   */
   private static final int MARGIN = 3;
 
   private final Duration election;
@@ -24,25 +29,26 @@ final class ElectionTimeout {
   /** Guarded by this object. */
   private boolean lengthened;
 
-  /**
-   * @param setMax sets the upper end in Ratis
-   */
+  /** @param setMax sets the upper bound of the timeout in Ratis */
   ElectionTimeout(Duration election, Consumer<Duration> setMax) {
     this.election = election;
     this.setMax = setMax;
   }
 
-  /** The upper end of the timeout on ordinary disks. */
+  /** Returns the upper bound of the timeout when disks are not slow. */
   static Duration usualMax(Duration election) {
     return election.multipliedBy(3).dividedBy(2);
   }
 
-  /** How long a request for a vote stays open, so that a late vote is seen. */
+  /** Returns the timeout of a vote request, which is long so that late votes are still observed. */
   Duration voteMax() {
     return election.multipliedBy(ELECTIONS_MAX / 2);
   }
 
-  /** Notes how long a vote takes. Returns false if the usual timeout is long enough. */
+  /**
+   * Extends the timeout to allow for a vote of the given duration. Returns false if the usual
+   * timeout is long enough.
+   */
   synchronized boolean allowFor(Duration vote) {
     if (vote.compareTo(election) <= 0) {
       return false;

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends entries to Ratis' log while this member leads. Any thread; may wait for Ratis' lock while
- * leadership changes.
+ * Appends entries to Ratis' log while this member is the leader. Thread-safe. Calls may block on
+ * Ratis' lock during a change of leader.
  */
 public final class Intake {
   private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
@@ -26,7 +26,10 @@ public final class Intake {
   private final Leadership leadership;
   private final ClientId client = ClientId.randomId();
 
-  /** A term in which an append had an unknown outcome. Nothing more is appended in that term. */
+  /**
+   * The last term in which an append had an unknown outcome. No further entries are appended in
+   * that term.
+   */
   private long closedTerm;
 
   private long calls;
@@ -34,9 +37,12 @@ public final class Intake {
   /** The outcome of an append. */
   public enum Appended {
     YES,
-    /** This member doesn't lead in the entry's term, or not yet. The log doesn't have the entry. */
+    /**
+     * This member isn't the leader in the entry's term, or isn't ready yet. The entry was not
+     * appended.
+     */
     NOT_LEADING,
-    /** The log may have the entry. */
+    /** The entry may or may not have been appended. */
     UNKNOWN
   }
 
@@ -44,7 +50,7 @@ public final class Intake {
     this.leadership = leadership;
   }
 
-  /** Whether this member leads in a term and can append. */
+  /** Returns whether this member is the leader in the given term and is able to append. */
   public synchronized boolean leads(long term) {
     return term != closedTerm
         && leadership.leadsReady()
@@ -52,7 +58,7 @@ public final class Intake {
         && leadership.member();
   }
 
-  /** Appends an entry, which is copied before this returns. */
+  /** Appends an entry. Its bytes are copied before this method returns. */
   public synchronized Appended append(EntryHeader header, ByteString entry) {
     if (!leads(header.term())) {
       return Appended.NOT_LEADING;
@@ -64,7 +70,10 @@ public final class Intake {
     return appended;
   }
 
-  /** Calls the division. A call through the server would switch threads. */
+  /**
+   * Submits an entry directly to Ratis' division, because a call through the server would switch
+   * threads.
+   */
   private CompletableFuture<RaftClientReply> submit(byte[] data) {
     RaftServer.Division division = leadership.division();
     RaftClientRequest request =
@@ -83,7 +92,10 @@ public final class Intake {
     }
   }
 
-  /** Ratis may reject an entry that it has appended, if it stops leading at that moment. */
+  /**
+   * Derives the outcome from Ratis' reply. If Ratis loses leadership during the call, it may reject
+   * an entry that it has already appended.
+   */
   private static Appended appended(CompletableFuture<RaftClientReply> reply) {
     if (!reply.isDone()) {
       return Appended.YES;
@@ -94,7 +106,7 @@ public final class Intake {
       case null -> Appended.YES;
       case LeaderNotReadyException _, LeaderSteppingDownException _ -> Appended.NOT_LEADING;
       default -> {
-        LOG.info("this member appends nothing more in this term: {}", rejection.toString());
+        LOG.info("this member will not append any more entries in this term: {}", rejection.toString());
         yield Appended.UNKNOWN;
       }
     };

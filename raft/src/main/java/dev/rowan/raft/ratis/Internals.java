@@ -18,8 +18,9 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * The private parts of Ratis that the guards need. The constructor finds them all, so a version of
- * Ratis without one of them fails at the start. Callers hold the division's lock.
+ * Reflective access to the private parts of Ratis that Rowan's workarounds need. The constructor
+ * looks them all up, so that an incompatible version of Ratis fails at startup. Callers must hold
+ * the division's lock.
  */
 final class Internals {
 
@@ -45,7 +46,7 @@ final class Internals {
   private final Field timeoutMax = field(type("impl.DivisionPropertiesImpl"), "rpcTimeoutMax");
   private final Field storage = field(type("raftlog.segmented.SegmentedRaftLog"), "storage");
 
-  /** Finds a class below {@code org.apache.ratis.server}. */
+  /** Looks up a class by its name relative to {@code org.apache.ratis.server}. */
   static Class<?> type(String name) {
     try {
       return Class.forName(
@@ -87,17 +88,17 @@ final class Internals {
     }
   }
 
-  /** Makes a member that Ratis left initializing a running follower. */
+  /** Starts a member as a follower after Ratis has left it in the initializing state. */
   void run(RaftServer.Division member) {
     var _ = call(startAsPeer, member, RaftPeerRole.FOLLOWER);
   }
 
-  /** Makes a listener a follower. */
+  /** Changes a member's role from listener to follower. */
   void follow(RaftServer.Division member) {
     var _ = call(transitionRole, call(getRole, member), RaftPeerRole.FOLLOWER);
   }
 
-  /** Whether a follower's election timer runs. Needs no lock. */
+  /** Returns whether a follower's election timer is running. Doesn't require the lock. */
   boolean hasTimer(RaftServer.Division member) {
     return ((Optional<?>) call(getTimer, call(getRole, member))).isPresent();
   }
@@ -110,7 +111,10 @@ final class Internals {
     var _ = call(stopTimer, call(getRole, member));
   }
 
-  /** Takes the voters of a change's new set out of the learners of its old set. Needs no lock. */
+  /**
+   * Removes the voters of the new configuration from the learners of the old one. Doesn't require
+   * the lock.
+   */
   void forgetPromotedLearners(RaftConfiguration members) {
     try {
       Object old = oldSet.get(members);
@@ -124,10 +128,10 @@ final class Internals {
     }
   }
 
-  /** Sets the upper end of the random election timeout. Needs no lock. */
+  /** Sets the upper bound of the random election timeout. Doesn't require the lock. */
   void setTimeoutMax(RaftServer.Division member, Duration max) {
     TimeDuration time = TimeDuration.valueOf(max.toMillis(), TimeUnit.MILLISECONDS);
-    // Until it has known a leader, Ratis reads this property instead of the field.
+    // Until it first learns of a leader, Ratis reads this property instead of the field.
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
         member.getRaftServer().getProperties(), time);
     try {
@@ -146,7 +150,7 @@ final class Internals {
     }
   }
 
-  /** Lets a leader add new learners now, however far behind they are. */
+  /** Makes the leader add new learners immediately, however far behind they are. */
   void endStaging(RaftServer.Division member, List<FollowerInfo> learners) {
     Object state = ((Optional<?>) call(getLeader, call(getRole, member))).orElse(null);
     if (state != null) {

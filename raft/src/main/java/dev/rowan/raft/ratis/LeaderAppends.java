@@ -17,28 +17,31 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 
 /**
- * Appends the leader's entries to this member's log, and acknowledges only entries that are on this
- * member's disk: the leader counts each acknowledgement towards the majority.
+ * Appends the leader's entries to this member's log. Entries are acknowledged only once they are on
+ * this member's disk, because the leader counts each acknowledgement towards the majority.
  *
- * <p>Ratis answers an append once the entries that it added are on the disk. It adds no entry
- * twice, so it answers a repeated append at once:
+ * <p>Ratis responds to an append once the entries that it added are on disk. It never adds an entry
+ * twice, so it responds to a repeated append immediately:
  *
  * <pre>
  * append 5..7    Ratis adds 5, 6, 7; the disk is slow, and the leader's call times out
- * append 5..7    Ratis adds nothing and answers "success"; here the answer waits for the first append
+ * append 5..7    Ratis adds nothing and returns "success"; this class delays that response until
+ *                the first append has finished
  * </pre>
  *
- * <p>The flush index alone isn't enough: while a truncation waits for the disk, it still counts the
- * entries that are to be cut off. Once all earlier appends are answered, no truncation waits.
+ * <p>Checking the flush index alone isn't enough, because while a truncation is pending, that index
+ * still includes the entries that are about to be removed. Once all earlier appends have completed,
+ * no truncation is pending.
  *
- * <p>One thread at a time, because Ratis checks the previous entry outside of the log's lock.
+ * <p>Only one thread may call this class at a time, because Ratis checks the previous entry without
+ * holding the log's lock.
  */
 final class LeaderAppends {
   private final Leadership leadership;
   private final Supplier<LogPosition> applied;
   private final Consumer<Throwable> failed;
 
-  /** Completed once the disk has all entries that arrived so far, or rejected them. */
+  /** Completes once all entries received so far have been either written to disk or rejected. */
   private CompletableFuture<?> written = CompletableFuture.completedFuture(null);
 
   LeaderAppends(Leadership leadership, Supplier<LogPosition> applied, Consumer<Throwable> failed) {
@@ -47,7 +50,7 @@ final class LeaderAppends {
     this.failed = failed;
   }
 
-  /** Whether nothing waits for the disk. */
+  /** Returns whether no append is waiting for the disk. */
   boolean idle() {
     return written.isDone();
   }
@@ -76,22 +79,27 @@ final class LeaderAppends {
             : CompletableFuture.completedFuture(answer));
   }
 
-  /** The leader sends the entries again if this fails. */
+  /**
+   * Checks that the entries have been flushed. If they haven't, the call fails and the leader
+   * resends them.
+   */
   private AppendEntriesReplyProto flushed(AppendEntriesReplyProto answer, long last) {
     if (leadership.log().getFlushIndex() < last) {
-      throw new IllegalStateException("entry " + last + " is not on the disk yet");
+      throw new IllegalStateException("entry " + last + " is not on disk yet");
     }
     return answer;
   }
 
   /**
-   * A heartbeat is answered at once, however slow the disk is. Its success proves that this member
-   * has the entry before; the match index shows whether the disk has it too.
+   * Responds to a heartbeat immediately, however slow the disk is. A successful response proves
+   * that this member has the request's previous entry, and the match index shows whether that entry
+   * is on disk too.
    */
   private CompletableFuture<AppendEntriesReplyProto> heartbeat(AppendEntriesRequestProto request)
       throws IOException {
     if (!request.hasPreviousLog()) {
-      // Ratis would commit its first entry, which was never compared with the leader's.
+      // Without a previous entry, Ratis would commit its first entry even though it was never
+      // compared with the leader's.
       return toRatis(request.toBuilder().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build());
     }
     long previous = request.getPreviousLog().getIndex();
@@ -104,9 +112,9 @@ final class LeaderAppends {
   }
 
   /**
-   * Sets the request's previous entry. Ratis throws if that entry is missing or is a restored
-   * state, unless this member's state ends there. A leader omits a previous entry that it has
-   * deleted and that this member has acknowledged.
+   * Fills in the request's previous entry. Ratis throws if that entry is missing or represents a
+   * restored state, unless this member's state ends at that index. A leader omits the previous
+   * entry if it has deleted the entry and this member has already acknowledged it.
    */
   private AppendEntriesRequestProto withPrevious(AppendEntriesRequestProto request) {
     long previous = request.getEntries(0).getIndex() - 1;
@@ -128,8 +136,8 @@ final class LeaderAppends {
   }
 
   /**
-   * Detects a leader of another store. A restored state counts as the first entry, in term 0, and
-   * an empty store begins with an entry of a later term.
+   * Detects a leader that belongs to a different store. A restored state is treated as the first
+   * entry, in term 0, whereas an empty store starts with an entry of a later term.
    */
   private void checkOrigin(AppendEntriesRequestProto request) throws IOException {
     TermIndexProto previous = request.getPreviousLog();
@@ -139,17 +147,17 @@ final class LeaderAppends {
     if (beganEmpty && leadership.last().equals(new LogPosition(0, 0))) {
       IOException other =
           new IOException(
-              "this member was restored from a snapshot, but the others have begun an empty store."
-                  + " To keep the snapshot's data, stop all members, delete their data directories,"
-                  + " and restore each from the same snapshot");
+              "this member was restored from a snapshot, but the other members have "
+                  + "initialized an empty store. To keep the snapshot's data, stop all members,"
+                  + " delete their data directories, and restore each from the same snapshot");
       failed.accept(other);
       throw other;
     }
   }
 
   /**
-   * Detects a leader whose log lacks this member's applied entries. Ratis compares no entry that it
-   * knows to be committed, and would follow that leader.
+   * Detects a leader whose log is missing entries that this member has applied. Ratis doesn't
+   * compare entries that it knows to be committed, so it would follow such a leader.
    */
   private void checkApplied(AppendEntriesRequestProto request) throws OtherStoreException {
     LogPosition own = applied.get();
@@ -166,14 +174,18 @@ final class LeaderAppends {
     if (differs) {
       OtherStoreException other =
           new OtherStoreException(
-              "the leader's log lacks entry %d of term %d, which this member has applied"
+              ("the leader's log is missing entry %d of term %d, which this member has "
+                  + "applied")
                   .formatted(own.index(), own.term()));
       failed.accept(other);
       throw other;
     }
   }
 
-  /** Terms never decrease along a log. */
+  /**
+   * Returns whether an entry conflicts with this member's position, given that terms never decrease
+   * along a log.
+   */
   private static boolean contradicts(LogPosition own, long term, long index) {
     return index == own.index()
         ? term != own.term()

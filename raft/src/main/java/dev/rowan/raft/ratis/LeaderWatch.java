@@ -11,17 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects when a leader should step down. Ratis commits no entry that the leader's own disk lacks,
- * but doesn't replace a leader with a stalled disk. Ratis also detects a lost majority only while
- * no entry is written.
+ * Detects when a leader should step down. Ratis doesn't commit an entry until it is on the leader's
+ * own disk, yet it doesn't replace a leader whose disk has stalled. In addition, Ratis detects the
+ * loss of a majority only while no entry is being written.
  *
- * <p>The Raft thread checks; any thread may call {@link #diskLags}.
+ * <p>The checks run on the Raft thread, but any thread may call {@link #diskLags}.
  */
 final class LeaderWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
   private static final int STALLED_ELECTIONS = 5;
 
-  /** A busy machine may delay a flush by this much. */
+  /**
+   * The minimum duration of a flush that is considered slow, because a busy host may delay a flush
+   * by this much.
+   */
   private static final Duration SLOW_MIN = Duration.ofSeconds(1);
 
   private final SlowFlushes slowFlushes;
@@ -30,22 +33,28 @@ final class LeaderWatch {
   private final Duration proposal;
   private long flushed = -1;
 
-  /** When the disk last had all entries, or got more. */
+  /** The last time at which the flush index advanced or covered the whole log. */
   private long progressNanos = System.nanoTime();
 
   private volatile boolean diskStalls;
 
-  /** Until then, a member that has stepped down for its slow disk leaves elections to others. */
+  /**
+   * The time until which this member stays out of elections after stepping down because of a slow
+   * disk.
+   */
   private volatile long slowUntilNanos = System.nanoTime();
 
   private volatile BooleanSupplier proposerStalls = () -> false;
 
-  /** The last time at which this member was no leader whose proposer alone stalls. */
+  /**
+   * The last time at which this member was not a stuck leader, that is, one whose proposer stalls
+   * although the other members keep up.
+   */
   private long proposingNanos = System.nanoTime();
 
   private long applied = -1;
 
-  /** When the state machine last had all committed entries, or got more. */
+  /** The last time at which the applied index advanced or had reached the commit index. */
   private long appliedNanos = System.nanoTime();
 
   LeaderWatch(Leadership leadership, RaftConfig.Timing timing) {
@@ -55,7 +64,10 @@ final class LeaderWatch {
     slowFlushes = new SlowFlushes(election.compareTo(SLOW_MIN) > 0 ? election : SLOW_MIN);
   }
 
-  /** Whether entries have waited for the disk for several election timeouts, or it was slow. */
+  /**
+   * Returns whether entries have been waiting for the disk for several election timeouts, or the
+   * disk was recently found to be slow.
+   */
   boolean diskLags() {
     return diskStalls || System.nanoTime() - slowUntilNanos < 0;
   }
@@ -64,11 +76,14 @@ final class LeaderWatch {
     proposerStalls = stalled;
   }
 
-  /** Returns whether this member leads and should step down. Called once a heartbeat. */
+  /**
+   * Returns whether this member is the leader and should step down. Called once per heartbeat
+   * interval.
+   */
   boolean shouldStepDown(List<PeerProgress> others, long appliedIndex) {
     checkDisk();
     boolean applyingStalls = checkApplying(appliedIndex);
-    // A new leader's appenders start a moment after it.
+    // The list may be empty because a new leader's appenders start shortly after its election.
     if (!leadership.leads() || others.isEmpty()) {
       proposingNanos = System.nanoTime();
       return false;
@@ -82,15 +97,17 @@ final class LeaderWatch {
     long now = System.nanoTime();
     if (slowFlushes.check(flushed, othersAhead, now)) {
       slowUntilNanos = now + STALLED_ELECTIONS * election.toNanos();
-      LOG.warn("this leader's disk is much slower than the others', so another member should lead");
+      LOG.warn("this leader's disk is much slower than those of the other members, so another "
+          + "member should become the leader");
       return true;
     }
     if (diskStalls && othersAhead) {
-      LOG.warn("this leader's disk doesn't answer, so another member should lead");
+      LOG.warn("this leader's disk is not responding, so another member should become the leader");
       return true;
     }
     if (isProposerStuck(applyingStalls || proposerStalls.getAsBoolean(), members, answering)) {
-      LOG.warn("this leader commits nothing while requests wait, so another member should lead");
+      LOG.warn("this leader is not committing anything although requests are waiting, so another "
+          + "member should become the leader");
       return true;
     }
     return answering.size() < others.size()
@@ -98,8 +115,9 @@ final class LeaderWatch {
   }
 
   /**
-   * The others must be able to elect a leader, and must not be the cause. A proposer that has
-   * waited for a leader gets some time to notice that it has one.
+   * Returns whether the proposer has stalled for longer than an election timeout. This applies only
+   * while the other members are able to elect a leader and aren't causing the stall. The delay
+   * gives a proposer that was waiting for a leader time to notice that there is one.
    */
   private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> answering) {
     long now = System.nanoTime();
@@ -110,7 +128,10 @@ final class LeaderWatch {
     return now - proposingNanos > election.toNanos();
   }
 
-  /** Returns whether a committed entry has waited for so long that its proposal has failed. */
+  /**
+   * Returns whether a committed entry has been waiting to be applied for so long that its proposal
+   * has timed out.
+   */
   private boolean checkApplying(long appliedIndex) {
     long now = System.nanoTime();
     if (appliedIndex != applied || appliedIndex >= leadership.commitIndex()) {

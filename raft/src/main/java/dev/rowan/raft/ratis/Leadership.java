@@ -14,8 +14,8 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads Ratis' state: the leader, the term, the members and the log's indexes. Any thread; never
- * waits for the disk.
+ * Provides read access to Ratis' state: the leader, the term, the membership and the log's indexes.
+ * Thread-safe, and never blocks on the disk.
  */
 public final class Leadership {
   private final long memberId;
@@ -29,7 +29,10 @@ public final class Leadership {
     this.memberId = memberId;
   }
 
-  /** Ratis needs its callbacks before it exists, and they need this object. */
+  /**
+   * Sets the division. It can't be passed to the constructor, because Ratis is built from callbacks
+   * that already need this object.
+   */
   void attach(RaftServer.Division made) {
     division = made;
   }
@@ -50,7 +53,7 @@ public final class Leadership {
     return memberId;
   }
 
-  /** The leader; 0 while none is known. */
+  /** Returns the leader's id, or 0 if no leader is known. */
   public long leaderId() {
     RaftPeerId leader = info().getLeaderId();
     return leader == null ? 0 : Peers.id(leader);
@@ -65,13 +68,14 @@ public final class Leadership {
   }
 
   /**
-   * Whether this member leads and has applied its term's first entry, and thus all earlier entries.
+   * Returns whether this member is the leader and has applied the first entry of its term, and
+   * therefore all earlier entries.
    */
   public boolean leadsReady() {
     return leads() && info().isLeaderReady();
   }
 
-  /** Whether Ratis still runs. It closes itself after a removal or a failure. */
+  /** Returns whether Ratis is still running. It shuts itself down after a removal or a failure. */
   public boolean alive() {
     return info().isAlive();
   }
@@ -80,7 +84,10 @@ public final class Leadership {
     return log().getLastCommittedIndex();
   }
 
-  /** The last entry of the log, or of the state. Once the log is closed, the last known one. */
+  /**
+   * Returns the position of the log's last entry, or of the state if the log is empty. Once the log
+   * is closed, returns the last known position.
+   */
   public LogPosition last() {
     try {
       TermIndex entry = log().getLastEntryTermIndex();
@@ -88,13 +95,13 @@ public final class Leadership {
       TermIndex known = state == null ? entry : state.getTermIndex();
       last = known == null ? LogPosition.NONE : new LogPosition(known.getTerm(), known.getIndex());
     } catch (IllegalStateException e) {
-      // The log is closed.
+      // The log is closed, so the last known position is returned.
     }
     return last;
   }
 
-  /** The newest members in the log, committed or not. */
-  // Ratis creates a new object for each change.
+  /** Returns the latest membership in the log, whether committed or not. */
+  // Comparing references is enough, because Ratis creates a new object for each change.
   @SuppressWarnings("ReferenceEquality")
   public Members members() {
     RaftConfiguration now = division().getRaftConf();
@@ -106,12 +113,12 @@ public final class Leadership {
     return known.members;
   }
 
-  /** Whether this member doesn't vote. */
+  /** Returns whether this member is a non-voting member. */
   public boolean learner() {
     return !members().voter(memberId);
   }
 
-  /** Whether this member is a voter, and isn't being removed. */
+  /** Returns whether this member may run for election: it is a voter, and isn't being removed. */
   public boolean stands() {
     return members().peers().stream()
         .anyMatch(peer -> peer.id() == memberId && peer.role() == Peer.Role.VOTER);

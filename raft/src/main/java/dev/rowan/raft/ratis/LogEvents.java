@@ -13,11 +13,14 @@ import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reacts to the writes of Ratis' log, on its worker's thread. Must exist before the log opens. */
+/**
+ * Handles write events from Ratis' log, on the thread of the log worker. Must be created before the
+ * log is opened.
+ */
 final class LogEvents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogEvents.class);
 
-  /** Duration above which an fsync is logged. etcd's. */
+  /** An fsync that takes longer than this is logged. The threshold is the same as in etcd. */
   private static final Duration SLOW = Duration.ofSeconds(1);
 
   private final RaftGroupMemberId member;
@@ -34,13 +37,16 @@ final class LogEvents implements AutoCloseable {
     checkReported();
   }
 
-  /** Ratis derives the timer's name from a private class, and finds its metrics as a service. */
+  /**
+   * Checks that Ratis reports new log files to this class. That could break, because Ratis derives
+   * the timer's name from a private class and loads its metrics implementation as a service.
+   */
   private void checkReported() {
     Class<?> task = Internals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");
     new SegmentedRaftLogMetrics(member).startTaskExecutionTimer(task).close();
     if (!reported) {
       close();
-      throw Internals.changed("it doesn't report new files of its log");
+      throw Internals.changed("it doesn't report the creation of log files");
     }
   }
 
@@ -53,7 +59,10 @@ final class LogEvents implements AutoCloseable {
     measures.observer().synced(nanos);
   }
 
-  /** Makes a new file's name durable before it gets entries. A failure closes Ratis. */
+  /**
+   * Syncs the directory, so that a new file's name is durable before entries are written to the
+   * file. A failure shuts Ratis down.
+   */
   void fileStarted() {
     reported = true;
     try {

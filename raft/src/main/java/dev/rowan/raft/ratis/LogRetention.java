@@ -11,8 +11,8 @@ import java.util.function.LongUnaryOperator;
  */
 final class LogRetention {
   /**
-   * Full files of the log after which the state is persisted. As many stay for members that are
-   * behind. So the log has about 1 GiB at most, however large its entries are.
+   * The number of full log files after which the state is persisted. The same number is retained
+   * for lagging members, which limits the log to about 1 GiB regardless of the size of its entries.
    */
   private static final long FILES_MAX = 128;
 
@@ -22,7 +22,8 @@ final class LogRetention {
   private final LongUnaryOperator deletable;
 
   /**
-   * @param deletable lowers the last entry to delete, for members that are getting a snapshot
+   * @param deletable lowers the index of the last entry to delete, so that entries are retained for
+   *     members that are receiving a snapshot
    */
   LogRetention(
       RaftConfig.Limits limits,
@@ -39,12 +40,12 @@ final class LogRetention {
     return FILES_MAX * limits.segmentBytes();
   }
 
-  /** Whether the state should be persisted after this many entries and bytes. */
+  /** Returns whether the state should be persisted after this many entries and bytes. */
   boolean isDue(long entries, long bytes) {
     return entries >= limits.snapshotEntries() || bytes >= bytesMax();
   }
 
-  /** Deletes old files whose entries the persisted state has. */
+  /** Deletes old log files whose entries are all covered by the persisted state. */
   void deleteThrough(long persisted) throws IOException {
     long old = Math.max(persisted - limits.catchUpEntries(), files.beforeNewest(bytesMax()));
     var _ = leadership.log().purge(deletable.applyAsLong(Math.min(persisted, old)));

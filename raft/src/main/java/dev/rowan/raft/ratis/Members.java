@@ -13,16 +13,16 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 
 /**
- * The members of the quorum from an entry on. While the set changes, the old set counts too: each
- * decision then needs a majority of both.
+ * The membership of the quorum as of a log entry. During a membership change the old set of members
+ * applies too, so each decision needs a majority of both sets.
  *
- * @param index of the entry; -1 for the members that a new quorum begins with
- * @param before the old members; empty unless the set is changing
- * @param priority the same for all members. Ratis compares only ids and priorities, so a change of
- *     an address needs a new priority
+ * @param index the index of the entry, or -1 for the initial members of a new quorum
+ * @param before the old members; empty unless a change is in progress
+ * @param priority the Ratis priority, which is the same for all members. Ratis compares only ids
+ *     and priorities, so changing an address requires a new priority
  */
 public record Members(long index, List<Peer> peers, List<Peer> before, int priority) {
-  /** The members of a joining member, until the quorum has sent its own. */
+  /** The empty membership that a joining member has until it receives the quorum's. */
   static final Members NONE = new Members(-1, List.of(), List.of(), 0);
 
   static Members of(RaftConfiguration members) {
@@ -43,17 +43,20 @@ public record Members(long index, List<Peer> peers, List<Peer> before, int prior
     return !before.isEmpty();
   }
 
-  /** All members, old ones first. So if an id occurs twice, the newer entry comes last. */
+  /**
+   * Returns all members, with the old ones first, so that the newer entry comes last if an id
+   * occurs twice.
+   */
   public List<Peer> all() {
     return changing() ? Stream.concat(before.stream(), peers.stream()).toList() : peers;
   }
 
-  /** The ids of all other members, old ones included. */
+  /** Returns the ids of all other members, including those of the old set. */
   public List<Long> others(long self) {
     return ids(peer -> peer.id() != self);
   }
 
-  /** The ids of all other voters, old ones included. */
+  /** Returns the ids of all other voters, including those of the old set. */
   public List<Long> otherVoters(long self) {
     return ids(peer -> peer.id() != self && peer.role() == Peer.Role.VOTER);
   }
@@ -76,7 +79,10 @@ public record Members(long index, List<Peer> peers, List<Peer> before, int prior
     return ids;
   }
 
-  /** Whether these members are a majority of the voters; of the old ones, too, during a change. */
+  /**
+   * Returns whether the members that match the predicate form a majority of the voters. During a
+   * change, they must also form a majority of the old voters.
+   */
   public boolean majority(LongPredicate yes) {
     return majority(peers, yes) && (before.isEmpty() || majority(before, yes));
   }

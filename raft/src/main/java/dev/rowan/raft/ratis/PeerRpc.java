@@ -44,11 +44,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.jspecify.annotations.Nullable;
 
-/** Sends Ratis' messages to other members over {@link PeerLinks}. Any thread. */
+/** Sends Ratis' messages to other members over {@link PeerLinks}. Thread-safe. */
 final class PeerRpc implements RaftServerRpc, ServerFactory {
   private static final RpcType TYPE = new PeerRpcType();
 
-  /** Size above which a message would delay heartbeats that come after it. */
+  /** The size above which a message would delay the heartbeats queued behind it. */
   private static final int LARGE_BYTES = 1 << 16;
 
   private final RaftConfig.Timing timing;
@@ -57,10 +57,16 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   private final Votes votes;
   private final Consumer<Throwable> failed;
 
-  /** The newest appender for each other member, from this or an earlier term as the leader. */
+  /**
+   * The latest appender for each other member, which may date from an earlier term in which this
+   * member was the leader.
+   */
   private final Map<RaftPeerId, Appender> appenders = new ConcurrentHashMap<>();
 
-  /** The members whose addresses the links have; null while Ratis replays old ones. */
+  /**
+   * The membership whose addresses were last passed to the links, or null while Ratis is replaying
+   * old memberships.
+   */
   private @Nullable Members addressed;
 
   PeerRpc(
@@ -76,7 +82,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
     this.failed = failed;
   }
 
-  /** The progress of the members that get entries from here. */
+  /** Returns the progress of the members that this member is replicating to. */
   List<PeerProgress> progress() {
     return appenders.values().stream()
         .filter(Appender::isRunning)
@@ -85,7 +91,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
         .toList();
   }
 
-  /** The learners that Ratis is about to add. */
+  /** Returns the learners that Ratis is about to add. */
   List<FollowerInfo> staged() {
     return appenders.values().stream()
         .filter(Appender::isStaged)
@@ -93,7 +99,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
         .toList();
   }
 
-  /** Most bytes of entries that another member accepts in one append. */
+  /** Returns the maximum total size of the entries that another member accepts in one append. */
   long appendBytesMax(long peerId) {
     return links.entryBytesMax(peerId) + RatisProperties.ENTRY_OVERHEAD_BYTES;
   }
@@ -118,7 +124,10 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
     updateAddresses();
   }
 
-  /** Gives the links the addresses of the newest members. Ratis doesn't report each change. */
+  /**
+   * Passes the addresses of the latest membership to the links. This is also called periodically,
+   * because Ratis doesn't report every change.
+   */
   synchronized void updateAddresses() {
     if (addressed != null && !addressed.equals(leadership.members())) {
       Members newest = leadership.members();
@@ -170,7 +179,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
         : links.call(to, kind, message, timing.election().multipliedBy(2), decoder);
   }
 
-  /** Waits for a call, which has a time limit of its own. */
+  /** Waits for a call to complete. No timeout is needed here because the call has its own. */
   static <T> T await(CompletableFuture<T> reply) throws IOException {
     try {
       return reply.get();
@@ -184,12 +193,12 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
 
   @Override
   public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) {
-    throw new UnsupportedOperationException("the Appender sends entries");
+    throw new UnsupportedOperationException("entries are sent by the Appender");
   }
 
   @Override
   public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) {
-    throw new UnsupportedOperationException("the Appender offers snapshots");
+    throw new UnsupportedOperationException("snapshots are offered by the Appender");
   }
 
   @Override
@@ -202,7 +211,10 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
     return TYPE;
   }
 
-  /** Ratis needs it only to describe a member that isn't among the members yet. */
+  /**
+   * Returns a placeholder, because Ratis uses this address only to describe a member that isn't in
+   * the membership yet.
+   */
   @Override
   public InetSocketAddress getInetSocketAddress() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

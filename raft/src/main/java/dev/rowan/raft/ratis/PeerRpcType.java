@@ -4,7 +4,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 
-/** Gives {@link PeerRpc} to Ratis, which creates this object by reflection, from the class name. */
+/** Supplies {@link PeerRpc} to Ratis, which instantiates this class by name through reflection. */
 public final class PeerRpcType implements RpcType {
   public static final String FACTORY = "rowan.peers";
 

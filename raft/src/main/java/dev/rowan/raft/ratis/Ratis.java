@@ -46,11 +46,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Apache Ratis with its adapters: starts it, passes it other members' messages, and closes it. */
+/**
+ * Wraps Apache Ratis and its adapters. This class starts Ratis, passes it the messages from other
+ * members, and closes it.
+ */
 public final class Ratis implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Ratis.class);
 
-  /** Ratis waits three seconds for its log's thread. */
+  /**
+   * The time limit for closing Ratis, which itself waits up to three seconds for its log thread.
+   */
   private static final Duration CLOSE_MAX = Duration.ofSeconds(5);
 
   private final Leadership leadership;
@@ -76,22 +81,25 @@ public final class Ratis implements AutoCloseable {
   /** Guarded by this object. */
   private @Nullable Thread closing;
 
-  /** Receives Ratis' events. No method may wait. */
+  /** Receives Ratis' events. Implementations must not block. */
   public interface Events {
-    /** An entry was applied or skipped. {@code header} is null for Ratis' own entries. */
+    /**
+     * Called after an entry was applied or skipped. {@code header} is null for Ratis' internal
+     * entries.
+     */
     void applied(LogPosition position, @Nullable EntryHeader header);
 
-    /** A snapshot was installed. */
+    /** Called after a snapshot was installed. */
     void installed();
 
-    /** The leader or the term may have changed. */
+    /** Called when the leader or the term may have changed. */
     void leadershipChanged();
 
-    /** The member can't continue. */
+    /** Called when the member can't continue. */
     void failed(Throwable cause);
   }
 
-  /** The parts of the member that Ratis needs. */
+  /** The member's components that Ratis depends on. */
   public record Surroundings(
       RaftConfig config,
       RaftFolder folder,
@@ -144,7 +152,8 @@ public final class Ratis implements AutoCloseable {
 
   private RaftServer build(RaftConfig config, RaftFolder folder, FoundLog found)
       throws IOException {
-    // A member that joins begins as a learner. A voter without a quorum would close itself.
+    // A joining member starts as a learner, because Ratis would shut down a voter that has no
+    // quorum.
     RaftPeer joining =
         RaftPeer.newBuilder()
             .setId(Peers.id(config.memberId()))
@@ -173,7 +182,7 @@ public final class Ratis implements AutoCloseable {
       internals.setStorage(member, new VoteStorage(member.getRaftStorage(), events::failed));
     }
     roles.start();
-    // The log may have grown over several short runs.
+    // Delete old entries now, because the log may have grown over several short runs.
     retention.deleteThrough(applier.persisted().index());
   }
 
@@ -181,7 +190,7 @@ public final class Ratis implements AutoCloseable {
     watch.setProposerStalls(stalled);
   }
 
-  /** Runs the periodic work. Called by the Raft thread, once a heartbeat. */
+  /** Runs the periodic work. Called by the Raft thread once per heartbeat interval. */
   public void tick() {
     rpc.updateAddresses();
     votes.warnIfAwaitingData();
@@ -203,8 +212,8 @@ public final class Ratis implements AutoCloseable {
   }
 
   /**
-   * Adds new learners at once. Ratis would wait until they have caught up, and refuse all other
-   * changes meanwhile.
+   * Adds new learners immediately. Ratis would otherwise wait until they have caught up, and refuse
+   * all other membership changes until then.
    */
   private void endStaging() {
     synchronized (leadership.division()) {
@@ -215,7 +224,7 @@ public final class Ratis implements AutoCloseable {
     }
   }
 
-  /** Answers one of Ratis' messages from another member. Called by the Raft thread. */
+  /** Handles a Ratis message from another member. Called by the Raft thread. */
   public CompletableFuture<Payload> answer(byte kind, long from, ByteBuf body) {
     return switch (kind) {
       case Frame.APPEND -> append(Payload.parse(body, AppendEntriesRequestProto.parser()));
@@ -232,11 +241,14 @@ public final class Ratis implements AutoCloseable {
         var request = Payload.parse(body, StartLeaderElectionRequestProto.parser());
         yield later(() -> elect(request)).thenApply(Payload::of);
       }
-      default -> throw new IllegalArgumentException("no message of Ratis: " + kind);
+      default -> throw new IllegalArgumentException("not a Ratis message: " + kind);
     };
   }
 
-  /** Ratis starts the election timer with each vote. */
+  /**
+   * Handles a vote request. The election timer is corrected afterwards, because Ratis starts it
+   * whenever it votes.
+   */
   private RequestVoteReplyProto vote(long candidate, RequestVoteRequestProto request)
       throws IOException {
     RequestVoteReplyProto reply = votes.answer(candidate, request);
@@ -245,7 +257,7 @@ public final class Ratis implements AutoCloseable {
   }
 
   private CompletableFuture<Payload> append(AppendEntriesRequestProto request) {
-    // In the same term, a follower's append waits for nothing.
+    // A follower can append on this thread, because an append in its current term never blocks.
     if (queued.get() == 0
         && leadership.division().getInfo().isFollower()
         && request.getLeaderTerm() == leadership.term()) {
@@ -256,7 +268,9 @@ public final class Ratis implements AutoCloseable {
         .thenComposeAsync(this::appendNow, this::queue);
   }
 
-  /** Runs a task on the thread that may wait. Appends don't overtake it. */
+  /**
+   * Runs a task on the thread that is allowed to block. Later appends are queued behind the task.
+   */
   private void queue(Runnable task) {
     queued.incrementAndGet();
     thread.execute(() -> {
@@ -286,7 +300,7 @@ public final class Ratis implements AutoCloseable {
       throws IOException {
     if (!votes.mayStand()) {
       throw new PeerError(
-          PeerError.Code.REFUSED, "this member has no vote, or its disk doesn't answer");
+          PeerError.Code.REFUSED, "this member is not a voter, or its disk is not responding");
     }
     return ((RaftServerProtocol) leadership.division()).startLeaderElection(request);
   }
@@ -311,22 +325,27 @@ public final class Ratis implements AutoCloseable {
     return administration;
   }
 
-  /** The last entry that the state machine has applied. */
+  /** Returns the index of the last entry that the state machine has applied. */
   public long appliedIndex() {
     return applier.applied().index();
   }
 
-  /** The entry with the members at a committed one; null if none are known. */
+  /**
+   * Returns the membership entry that is in effect at a committed index, or null if no membership
+   * is known.
+   */
   public @Nullable LogEntryProto membersAt(long index) {
     return stateMachine.membersAt(index);
   }
 
-  /** The progress of the other members; empty unless this one leads. */
+  /**
+   * Returns the progress of the other members. The list is empty unless this member is the leader.
+   */
   public List<PeerProgress> progress() {
     return rpc.progress();
   }
 
-  /** Begins to close Ratis, and returns the thread that does it. */
+  /** Starts closing Ratis in the background, and returns the thread that closes it. */
   public synchronized Thread beginClosing() {
     if (closing == null) {
       closing = PeerThreads.closing().start(this::closeNow);
@@ -345,15 +364,15 @@ public final class Ratis implements AutoCloseable {
   }
 
   /**
-   * Ratis hangs if it evicts entries from its cache while it closes. This method then gives up
-   * waiting.
+   * Closes Ratis, but waits only for a limited time, because Ratis hangs if it evicts entries from
+   * its cache while closing.
    */
   @Override
   public void close() {
     applier.close();
     try {
       if (!beginClosing().join(CLOSE_MAX)) {
-        LOG.warn("Raft's log doesn't close; its directory stays locked until the process ends");
+        LOG.warn("timed out closing Raft's log; its directory stays locked until the process exits");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

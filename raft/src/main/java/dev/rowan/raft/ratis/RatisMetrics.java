@@ -19,8 +19,9 @@ import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Ratis' metrics, reduced to {@link LogEvents}. Ratis doesn't start without such a service, and
- * finds this class by its name. One object serves all members of a process.
+ * A minimal implementation of Ratis' metrics service, which discards everything except {@link
+ * LogEvents}. Ratis doesn't start without such a service, and loads this class by name. One
+ * instance serves all members in a process.
  */
 public final class RatisMetrics extends MetricRegistries {
   private static final Timekeeper.Context NO_TIME = () -> 0;
@@ -39,10 +40,10 @@ public final class RatisMetrics extends MetricRegistries {
         }
       };
 
-  /** The listeners, by Ratis' name of their member. */
+  /** The listeners, keyed by the name that Ratis uses for each member. */
   private static final Map<String, LogEvents> LISTENERS = new ConcurrentHashMap<>();
 
-  /** Sets the listener of a member's log, before the log is opened. */
+  /** Sets the listener for a member's log. Must be called before the log is opened. */
   static void listen(RaftGroupMemberId member, LogEvents listener) {
     LISTENERS.put(member.toString(), listener);
   }

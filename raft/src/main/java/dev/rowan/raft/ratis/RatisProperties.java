@@ -13,9 +13,9 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Ratis' settings, with the reasons. */
+/** Builds Ratis' configuration. */
 final class RatisProperties {
-  /** Bytes that Ratis adds to a proposal in the log, at most. */
+  /** The maximum number of bytes that Ratis adds to a proposal in the log. */
   static final int ENTRY_OVERHEAD_BYTES = 64 << 10;
 
   private static final int PREALLOCATED_BYTES = 4 << 20;
@@ -39,54 +39,61 @@ final class RatisProperties {
   private static void timing(RaftProperties properties, RaftConfig.Timing timing) {
     TimeDuration election = time(timing.election());
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, election);
-    // A follower checks for its leader once in each timeout, so it may wait twice as long.
+    // A follower checks on its leader only once per timeout, so it may wait up to twice as long.
     RaftServerConfigKeys.Rpc.setTimeoutMax(
         properties, time(ElectionTimeout.usualMax(timing.election())));
     RaftServerConfigKeys.Rpc.setSleepTime(properties, time(timing.heartbeat()));
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
-    // With the default, a leader that lost the others would not stand again for 10 s. A
-    // leader also steps down after a pause of its process that is as long.
+    // With the default, a leader that lost its majority would not run for election again for 10 s.
+    // A leader also steps down if its process is paused for as long as this setting.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, election.multiply(2));
-    // By default Ratis closes the member after the process was suspended for 60 s.
+    // By default, Ratis shuts the member down if the process was suspended for 60 s.
     RaftServerConfigKeys.setCloseThreshold(
         properties, TimeDuration.valueOf(Duration.ofDays(3650).toSeconds(), TimeUnit.SECONDS));
     RaftServerConfigKeys.setStagingTimeout(properties, time(timing.proposal()));
   }
 
   private static void log(RaftProperties properties, RaftConfig.Limits limits, int storedBytesMax) {
-    // Ratis reads its files with this limit too, and they may be from a start with a higher one.
+    // Ratis also applies this limit when it reads its files, which may have been written with a
+    // higher limit.
     SizeInBytes entry =
         SizeInBytes.valueOf(
             Math.max(limits.entryBytesMax(), storedBytesMax) + ENTRY_OVERHEAD_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, entry);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(entry.getSize() + ENTRY_OVERHEAD_BYTES));
-    // Ratis would wait for room while it holds the log's lock. Proposals limits the waiting
-    // entries.
+    // With a limit, Ratis would block on a full queue while holding the log's lock. The Proposals
+    // class limits pending entries instead.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
     RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
         properties, SizeInBytes.valueOf(limits.segmentBytes()));
-    // While a file grows, each fdatasync also writes the file system's journal.
+    // Files are preallocated because each fdatasync of a growing file also writes the file system's
+    // journal.
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(Math.min(PREALLOCATED_BYTES, limits.segmentBytes())));
-    // Older files stay cached while a member needs them, and so do a few small ones, because each
-    // election ends a file. If Ratis evicted one while the log is being closed, it would hang.
+    // Older files stay cached while a member needs them. A few small files stay cached too, because
+    // each election closes a file, and Ratis would hang if it evicted one while the log is being
+    // closed.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, SMALL_SEGMENTS_CACHED);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         properties, SizeInBytes.valueOf(limits.segmentBytes()));
-    // LogRetention deletes old entries.
+    // LogRetention, rather than Ratis, decides when old entries are deleted.
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
-    // Followers fetch snapshots over our own connections.
+    // Followers fetch snapshots over Rowan's own connections.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
-    // Proposals limits pending entries. Ratis' own limit counts each entry as a megabyte.
+    // The Proposals class already limits pending entries, and Ratis' own limit would count each
+    // entry as a megabyte.
     RaftServerConfigKeys.Write.setElementLimit(properties, Integer.MAX_VALUE);
     RaftServerConfigKeys.Write.setByteLimit(properties, UNLIMITED);
   }
 
-  /** Most of these are defaults. They are set because each acknowledged entry relies on them. */
+  /**
+   * Sets the durability options. Most of them are defaults, but they are set explicitly because
+   * every acknowledged entry depends on them.
+   */
   private static void durability(RaftProperties properties) {
     RaftServerConfigKeys.Log.setUseMemory(properties, false);
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
@@ -100,10 +107,10 @@ final class RatisProperties {
   private static void unused(RaftProperties properties) {
     // Log metadata would add an entry and an fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    // Composing helps with concurrent appends, but the Appender sends one at a time. It costs two
-    // thread switches.
+    // Composing appends helps only if they are concurrent, but the Appender sends one at a time. It
+    // would also cost two thread switches.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-    // Nothing is sent twice here, so Ratis need not remember requests.
+    // Requests are never submitted twice, so Ratis doesn't need to remember them.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ONE_SECOND);
     RaftServerConfigKeys.Read.ReadAfterWriteConsistent.setWriteIndexCacheExpiryTime(
         properties, TimeDuration.ONE_SECOND);

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * Passes committed entries to the {@link Applier}, on Ratis' thread {@code …-StateMachineUpdater}.
  *
  * <p>The "latest snapshot" that Ratis requests is only the position up to which the state is
- * durable. After a start Ratis applies entries from there. A file is written when a member needs
- * one.
+ * durable. At startup, Ratis applies entries from that position on. An actual snapshot file is
+ * written only when another member needs one.
  */
 final class RatisStateMachine extends BaseStateMachine {
   private static final CompletableFuture<Message> DONE =
@@ -40,15 +40,18 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Applier applier;
   private final Ratis.Events events;
 
-  /** The entries with members, from the one that counts for the oldest possible snapshot. */
+  /**
+   * The membership entries by index, starting with the one that applies to the oldest possible
+   * snapshot.
+   */
   private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
 
   private volatile LifeCycle.State state = LifeCycle.State.RUNNING;
 
-  /** A snapshot that Ratis may take during {@link #offer}. */
+  /** The snapshot that Ratis may accept during {@link #offer}. */
   private volatile @Nullable ReceivedState offered;
 
-  /** A snapshot that Ratis has taken, and the state machine hasn't installed yet. */
+  /** The snapshot that Ratis has accepted but the state machine hasn't installed yet. */
   private volatile @Nullable ReceivedState taken;
 
   RatisStateMachine(Applier applier, FoundLog found, Ratis.Events events) {
@@ -64,7 +67,10 @@ final class RatisStateMachine extends BaseStateMachine {
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
   }
 
-  /** The members at a committed entry, or later committed ones; null if none are known. */
+  /**
+   * Returns the membership in effect at a committed index or, failing that, a later committed
+   * membership. Returns null if none is known.
+   */
   @Nullable LogEntryProto membersAt(long index) {
     Map.Entry<Long, LogEntryProto> known = members.floorEntry(index);
     known = known == null ? members.firstEntry() : known;
@@ -79,7 +85,7 @@ final class RatisStateMachine extends BaseStateMachine {
     return DONE;
   }
 
-  /** Called before {@link #notifyTermIndexUpdated}, and for the members of a snapshot. */
+  /** Called before {@link #notifyTermIndexUpdated}, and also for the membership of a snapshot. */
   @Override
   public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto changed) {
     members.put(
@@ -171,7 +177,7 @@ final class RatisStateMachine extends BaseStateMachine {
     state = LifeCycle.State.PAUSED;
   }
 
-  /** Installs the snapshot, between two entries. */
+  /** Installs the accepted snapshot. Ratis calls this between applying two entries. */
   @Override
   public void reinitialize() {
     ReceivedState snapshot = Objects.requireNonNull(taken);

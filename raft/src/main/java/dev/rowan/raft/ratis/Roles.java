@@ -4,13 +4,16 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * Lets every member answer candidates, and only voters stand for election, as in etcd.
+ * Ensures that every member responds to vote requests, but that only voters run for election, as in
+ * etcd.
  *
- * <p>A member's own set of members may be outdated. Ratis refuses all votes while it is a listener,
- * or after a start during its own promotion or removal. And it closes a follower that stands
- * without a vote. So here each member is a follower, and only a voter has an election timer.
+ * <p>A member's view of the membership may be outdated. Ratis refuses all vote requests while the
+ * member is a listener, or if it was restarted during its own promotion or removal. Ratis also
+ * shuts down a follower that starts an election without being a voter. This class therefore makes
+ * every member a follower, and runs the election timer only on voters.
  *
- * <p>Any thread that may wait for Ratis' lock. {@link #outdated} never waits.
+ * <p>May be called from any thread that is allowed to block on Ratis' lock. {@link #outdated} never
+ * blocks.
  */
 final class Roles {
 
@@ -22,7 +25,7 @@ final class Roles {
     this.internals = internals;
   }
 
-  /** Called once Ratis has started, before it gets a message. */
+  /** Called after Ratis has started and before it receives any message. */
   void start() {
     RaftServer.Division member = leadership.division();
     synchronized (member) {
@@ -36,14 +39,15 @@ final class Roles {
   }
 
   /**
-   * Called before each request for a vote. During a promotion, Ratis counts the member as a voter
-   * and as a learner. A new leader fails at that, and stays a leader that sends nothing.
+   * Called before each vote request. During a promotion, Ratis counts the promoted member both as a
+   * voter and as a learner. A newly elected leader would fail on that, and would remain the leader
+   * without sending anything.
    */
   void prepareToLead() {
     internals.forgetPromotedLearners(leadership.division().getRaftConf());
   }
 
-  /** Whether {@link #update} has work. */
+  /** Returns whether {@link #update} needs to start or stop the timer. */
   boolean outdated() {
     RaftServer.Division member = leadership.division();
     return leadership.alive()

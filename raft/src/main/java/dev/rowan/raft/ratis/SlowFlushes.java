@@ -3,33 +3,37 @@ package dev.rowan.raft.ratis;
 import java.time.Duration;
 
 /**
- * Detects a leader's disk that is much slower than the others'. Each write waits for that disk,
- * although it never stalls. Used by one thread.
+ * Detects that the leader's disk is much slower than those of the other members. Such a disk delays
+ * every write, even though it never stalls completely. Used by a single thread.
  */
 final class SlowFlushes {
-  /** Flushes in a row, because a single one may have met a checkpoint or a snapshot. */
+  /**
+   * The number of consecutive slow flushes required, because a single one may have coincided with a
+   * checkpoint or a snapshot.
+   */
   private static final int SLOW_MAX = 3;
 
   private final long limitNanos;
   private long flushed = -1;
 
-  /** The last time at which the leader had flushed, or the others were not ahead of it. */
+  /**
+   * The last time at which the leader completed a flush, or at which the other members were not
+   * ahead of it.
+   */
   private long levelNanos;
 
   private boolean counted;
   private int slow;
 
-  /**
-   * @param limit how long the others may be ahead of one flush
-   */
+  /** @param limit how long the other members may be ahead before a flush is considered slow */
   SlowFlushes(Duration limit) {
     limitNanos = limit.toNanos();
   }
 
   /**
-   * Returns true once several flushes in a row were slow.
+   * Returns true once several consecutive flushes have been slow.
    *
-   * @param othersAhead whether a majority without the leader has later entries on disk
+   * @param othersAhead whether a majority that excludes the leader has later entries on disk
    */
   boolean check(long flushIndex, boolean othersAhead, long nowNanos) {
     boolean moved = flushIndex != flushed;

@@ -24,21 +24,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers a leader whose log begins after the end of this member's, and fetches its snapshot.
+ * Handles the snapshot offers of a leader whose log starts after the end of this member's log, and
+ * fetches the snapshot.
  *
- * <p>Ratis is notified of the snapshot only after it has arrived. While Ratis waits for a snapshot,
- * it rejects all entries. That includes the entries of a new leader that will never offer a
- * snapshot.
+ * <p>Ratis is notified of the snapshot only after it has arrived, because Ratis rejects all entries
+ * while it waits for a snapshot. That would include the entries of a new leader that will never
+ * offer one.
  *
  * <p>Used by the thread that calls Ratis.
  */
 final class SnapshotOffers {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotOffers.class);
 
-  /** Pause after a snapshot that didn't arrive. The leader writes a whole copy for each. */
+  /**
+   * The delay before retrying a failed transfer. Retries are expensive because the leader writes a
+   * complete snapshot for each one.
+   */
   private static final Duration RETRY = Duration.ofSeconds(5);
 
-  /** Pause after a snapshot for which a disk has no room. */
+  /** The delay before retrying a transfer that failed for lack of disk space. */
   private static final Duration RETRY_FULL = Duration.ofMinutes(1);
 
   private final Leadership leadership;
@@ -50,10 +54,10 @@ final class SnapshotOffers {
   private final ScheduledExecutorService thread;
   private final Consumer<Throwable> failed;
 
-  /** Set from the request for a snapshot until it is here, and during the pause after a failure. */
+  /** Set while a snapshot is being fetched, and during the delay after a failure. */
   private boolean fetching;
 
-  /** A snapshot that waits for the leader's next offer. */
+  /** A fetched snapshot that will be installed on the leader's next offer. */
   private volatile SnapshotFiles.@Nullable Fetched fetched;
 
   SnapshotOffers(
@@ -77,7 +81,8 @@ final class SnapshotOffers {
 
   InstallSnapshotReplyProto answer(long leader, InstallSnapshotRequestProto offer)
       throws IOException {
-    // Ratis would adopt the leader's newest members at once, committed or not.
+    // The membership is removed from the offer, because Ratis would adopt it immediately, whether
+    // committed or not.
     InstallSnapshotRequestProto bare =
         offer.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
     InstallSnapshotReplyProto reply = toRatis(bare);
@@ -96,7 +101,8 @@ final class SnapshotOffers {
     if (copy == null) {
       fetch(leader, offer.getLastRaftConfigurationLogEntryProto());
     } else if (appends.idle()) {
-      // Ratis drops the writes that still wait for the disk.
+      // Install only when idle, because Ratis would drop the writes that are still waiting for the
+      // disk.
       return install(copy, offer.getLastRaftConfigurationLogEntryProto(), bare);
     }
     return reply;
@@ -111,7 +117,7 @@ final class SnapshotOffers {
       return;
     }
     fetching = true;
-    // A member that joins doesn't know the leader yet.
+    // A joining member doesn't know the leader's address yet.
     Peers.ofOldAndNew(members.getConfigurationEntry()).stream()
         .filter(peer -> peer.id() == leader)
         .forEach(peer -> links.address(leader, peer.address()));
@@ -132,18 +138,20 @@ final class SnapshotOffers {
     Duration pause = error.code() == PeerError.Code.REFUSED ? RETRY_FULL : RETRY;
     LOG.atWarn()
         .addKeyValue("error", error.getMessage())
-        .log("the leader's store could not be copied; it is tried again");
+        .log("the leader's store could not be copied; will retry");
     var _ = thread.schedule(() -> fetching = false, pause.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Whether a snapshot waits. Any thread. */
+  /**
+   * Returns whether a fetched snapshot is waiting to be installed. May be called from any thread.
+   */
   boolean waiting() {
     return fetched != null;
   }
 
   /**
-   * Deletes a snapshot that entries have overtaken. The snapshot proves that those entries are
-   * committed.
+   * Deletes the fetched snapshot if the log has caught up with it in the meantime. The snapshot
+   * proves that the entries up to its position are committed.
    */
   void discardIfNeedless() {
     SnapshotFiles.Fetched copy = fetched;
@@ -163,7 +171,8 @@ final class SnapshotOffers {
   /**
    * Replaces the log with a snapshot.
    *
-   * @param offered the leader's newest members, for snapshots of version 0.1, which have none
+   * @param offered the leader's latest membership, which is used for snapshots from version 0.1
+   *     because they don't include one
    */
   private InstallSnapshotReplyProto install(
       SnapshotFiles.Fetched copy, LogEntryProto offered, InstallSnapshotRequestProto offer)
@@ -172,15 +181,16 @@ final class SnapshotOffers {
     LogEntryProto members =
         Objects.requireNonNullElse(copy.members(), offered).toBuilder().setIndex(index).build();
     files.keepMembers(members);
-    // The log contradicts the snapshot. Ratis would keep the file that reaches beyond it.
+    // The log conflicts with the snapshot, and Ratis would keep the file that extends past the
+    // snapshot's index.
     if (leadership.last().index() > index) {
       var _ = PeerRpc.await(leadership.log().truncate(index + 1));
     }
     InstallSnapshotReplyProto reply = machine.offer(copy.state(), members, () -> toRatis(offer));
     if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED) {
       fetched = null;
-      // Send the members in a second offer, because Ratis rejects members that don't include the
-      // leader.
+      // The membership is sent in a second offer, because Ratis rejects a membership that doesn't
+      // include the leader.
       InstallSnapshotRequestProto.Builder second = offer.toBuilder();
       second.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(index);
       var _ = toRatis(second.setLastRaftConfigurationLogEntryProto(members).build());

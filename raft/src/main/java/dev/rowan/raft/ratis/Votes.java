@@ -25,30 +25,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Ratis' votes between members. Makes them durable first, and withholds those that would
- * begin an empty store while another member has data.
+ * Carries Ratis' vote requests and votes between members. Each vote is made durable before it is
+ * sent, and is withheld if it would initialize an empty store while another member has data.
  *
- * <p>A member has data if its log has an entry, or if it was restored from a snapshot. In a new
- * quorum no member has any, and a majority is enough.
+ * <p>A member has data if its log contains an entry, or if it was restored from a snapshot. In a
+ * new quorum no member has data, so a majority is enough.
  *
  * <pre>
  * members 1, 2, 3; only 1 was restored, so 2 and 3 are a majority without data
- *   1 stands              Ratis doesn't count the votes of 2 and 3: they may have lost their disks
- *   2 asks 1 and 3        and waits for both. 1 has data, so the vote of 3 doesn't count
- *   3 stands              2 doesn't vote for it
- *   1 stops               2 and 3 still wait for it
- *   2 and 3 start again   they no longer know of 1, and begin an empty store
+ *   1 campaigns           Ratis ignores the votes of 2 and 3, which may have lost their disks
+ *   2 asks 1 and 3        it waits for both. 1 has data, so the vote of 3 is ignored
+ *   3 campaigns           2 doesn't vote for it
+ *   1 stops               2 and 3 keep waiting for it
+ *   2 and 3 restart       they have forgotten about 1's data, and initialize an empty store
  * </pre>
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class Votes {
   private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
 
-  /** Interval between warnings that this member waits for another one's data. */
+  /** The interval between warnings that this member is waiting for another member's data. */
   private static final Duration WARN_AGAIN = Duration.ofMinutes(1);
 
-  /** The last entry of a member without data. Ratis would send that of a restored one. */
+  /**
+   * The last entry that a member without data reports. The value that Ratis would send makes such a
+   * member look like a restored one.
+   */
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 
   private final Leadership leadership;
@@ -60,16 +63,16 @@ public final class Votes {
   private final ElectionTimeout timeout;
   private final Map<Thread, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
 
-  /** Another member with data; 0 if none is known. */
+  /** The id of another member that has data, or 0 if none is known. */
   private final AtomicLong holder = new AtomicLong();
 
-  /** Why votes were lost since the last leader, by the other member. */
+  /** The reasons why votes failed since there was last a leader, keyed by the other member's id. */
   private final Map<Long, String> refusals = new ConcurrentHashMap<>();
 
-  /** When the next warning is due. Used by the Raft thread. */
+  /** The time at which the next warning is due. Used by the Raft thread. */
   private long warnNanos;
 
-  /** The newest term in which this member's vote for itself is durable. Guarded by this object. */
+  /** The latest term in which this member's vote for itself is durable. Guarded by this object. */
   private long syncedTerm = -1;
 
   Votes(
@@ -99,12 +102,12 @@ public final class Votes {
     return leadership.last().index() < 0;
   }
 
-  /** Whether this member has no data and knows one that has. */
+  /** Returns whether this member has no data but knows of a member that does. */
   private boolean awaitsData() {
     return holder.get() != 0 && empty();
   }
 
-  /** Whether this member may become the leader. */
+  /** Returns whether this member may become the leader. */
   public boolean mayStand() {
     return leadership.stands() && !awaitsData() && !diskLags.getAsBoolean();
   }
@@ -117,12 +120,14 @@ public final class Votes {
     }
   }
 
-  /** Requests a vote for this member. Ratis calls it on a separate thread for each voter. */
+  /**
+   * Requests a vote for this member. Ratis calls this method on a separate thread for each voter.
+   */
   RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
     roles.prepareToLead();
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
     if (diskLags.getAsBoolean()) {
-      // Each request would also postpone the voter's own election.
+      // Don't send the request at all, because it would also postpone the voter's own election.
       throw new IOException("this member's disk is too slow");
     }
     long began = System.nanoTime();
@@ -130,7 +135,8 @@ public final class Votes {
       try {
         sync(request.getCandidateTerm());
       } finally {
-        // On a very slow disk, Ratis gives up and interrupts the sync, so no vote is ever seen.
+        // Record the delay even on failure, because on a very slow disk Ratis times out and
+        // interrupts the sync, so no vote would ever be observed.
         noteDelay(voter, since(began).multipliedBy(ElectionTimeout.FSYNCS_PER_VOTE));
       }
     }
@@ -144,10 +150,11 @@ public final class Votes {
     if (empty && request.getPreVote()) {
       surveyOthers(voter, sent);
     }
-    // RemovalCheck decides about a removal: a leader also reports one to a member that joins.
+    // The shutdown flag is ignored because a leader also sends it to a joining member. RemovalCheck
+    // detects actual removals.
     RequestVoteReplyProto.Builder reply = await(call).toBuilder().setShouldShutdown(false);
     if (!empty && reply.hasLastEntry() && reply.getLastEntry().getIndex() < 0) {
-      refusals.put(voter, "its vote doesn't count, because it has no entry");
+      refusals.put(voter, "its vote is ignored because its log is empty");
     }
     if (!mayStand()) {
       reply.getServerReplyBuilder().setSuccess(false);
@@ -168,11 +175,13 @@ public final class Votes {
 
   private void noteDelay(long voter, Duration delay) {
     if (timeout.allowFor(delay)) {
-      refusals.put(voter, "its vote comes late: check the disks, or raise --election-timeout");
+      refusals.put(voter, "its vote arrives too late: check the disks, or raise --election-timeout");
     }
   }
 
-  /** Waits for the other voters' answers, because one of them may have data. */
+  /**
+   * Queries the remaining voters and waits for their responses, because one of them may have data.
+   */
   private void surveyOthers(long voter, RequestVoteRequestProto request) throws IOException {
     // Ratis waits at least one election timeout for the votes.
     Duration atMost = election.multipliedBy(3).dividedBy(4);
@@ -209,14 +218,17 @@ public final class Votes {
   }
 
   /**
-   * Stops waiting for votes, because another member has won or stands in a later term. Ratis
-   * answers that member only once its own election has ended.
+   * Stops waiting for votes, because another member has won or is campaigning in a later term.
+   * Ratis doesn't respond to that member until its own election has finished.
    */
   void abandonElection() {
     underWay.values().forEach(call -> call.cancel(false));
   }
 
-  /** Called by the Raft thread, once a heartbeat. */
+  /**
+   * Logs a warning if this member has been waiting for another member's data. Called by the Raft
+   * thread once per heartbeat interval.
+   */
   void warnIfAwaitingData() {
     long now = System.nanoTime();
     if (!awaitsData() || leadership.leaderId() != 0) {
@@ -231,7 +243,7 @@ public final class Votes {
     }
   }
 
-  /** Answers a candidate, once the vote is durable. */
+  /** Handles a candidate's vote request. A granted vote is made durable before it is returned. */
   RequestVoteReplyProto answer(long candidate, RequestVoteRequestProto request) throws IOException {
     boolean data =
         request.hasCandidateLastEntry() && request.getCandidateLastEntry().getIndex() >= 0;
@@ -250,7 +262,7 @@ public final class Votes {
       files.sync();
     }
     if (!reply.getServerReply().getSuccess()) {
-      refusals.put(candidate, "it was refused, because " + reason(candidate, request));
+      refusals.put(candidate, "its vote request was refused because " + reason(candidate, request));
     }
     return reply.toBuilder().setShouldShutdown(false).build();
   }
@@ -265,11 +277,11 @@ public final class Votes {
         leadership.members().peers().stream()
             .anyMatch(peer -> peer.id() == candidate && peer.role() == Peer.Role.VOTER);
     return known
-        ? "this member had a leader, or had voted in that term"
-        : "this member doesn't know it as a voter";
+        ? "this member had a leader, or had already voted in that term"
+        : "this member doesn't recognize it as a voter";
   }
 
-  /** Returns why votes were lost since the last call, by the other member. */
+  /** Returns the reasons why votes failed since the last call, keyed by the other member's id. */
   public Map<String, String> takeRefusals() {
     Map<String, String> taken = new TreeMap<>();
     refusals.forEach((member, why) -> taken.put(Peers.id(member).toString(), why));

@@ -1,4 +1,6 @@
-/** The adapter to Apache Ratis, with the guards that docs/dev/ratis.md explains. */
+/**
+ * The adapter to Apache Ratis, including the safeguards that are explained in docs/dev/ratis.md.
+ */
 @NullMarked
 package dev.rowan.raft.ratis;
 

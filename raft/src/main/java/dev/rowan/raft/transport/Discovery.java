@@ -19,11 +19,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Queries the process at an address for its identity. Used by one thread, which blocks. */
+/**
+ * Queries the process at an address for its identity. Used by a single thread, which blocks until
+ * the query finishes.
+ */
 public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int FRAME_BYTES_MAX = PeerCalls.DESCRIPTION_BYTES_MAX + 1024;
 
-  /** Time to connect. TCP repeats a lost first packet after one second. */
+  /**
+   * The connect timeout. It allows for a lost first packet, which TCP retransmits after one second.
+   */
   private static final Duration CONNECT_MAX = Duration.ofSeconds(2);
 
   private final CompletableFuture<Discovered> answer = new CompletableFuture<>();
@@ -39,7 +44,7 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
     } catch (ExecutionException e) {
       throw new RaftException.NotDiscovered(address + ": " + PeerError.of(e).getMessage(), e);
     } catch (TimeoutException e) {
-      throw new RaftException.NotDiscovered(address + ": no answer in " + atMost, e);
+      throw new RaftException.NotDiscovered(address + ": no response within " + atMost, e);
     } finally {
       var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -94,7 +99,7 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
           new Discovered(
               frame.readLong(), frame.readLong(), ByteString.copyFrom(frame.nioBuffer())));
     } else {
-      fail("the process there is no member of a quorum");
+      fail("the process at this address is not a member of a quorum");
     }
   }
 

@@ -5,14 +5,15 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 
 /**
- * The frames between members: 4 bytes with the length of the rest, 1 byte with the kind, 8 bytes
- * with the call's number, and a body. A reply has the number of its call.
+ * The format of the frames that members exchange: a 4-byte length of the rest of the frame, a
+ * 1-byte kind, an 8-byte call number, and a body. A reply carries the number of its call.
  */
 public final class Frame {
   /**
-   * The first frame of a connection: magic, cluster, calling member, called member, and the term of
-   * the caller's last forced recovery. The reply is the size of the largest entry that the called
-   * member accepts. Older versions send neither the term nor the size.
+   * The first frame on a connection. It contains the magic number, the ids of the cluster, the
+   * caller and the called member, and the term of the caller's last forced recovery. The reply
+   * contains the size of the largest entry that the called member accepts. Older versions send
+   * neither the term nor the size.
    */
   static final byte HELLO = 1;
 
@@ -21,10 +22,10 @@ public final class Frame {
   public static final byte SNAPSHOT_NOTICE = 4;
   public static final byte ELECT = 5;
 
-  /** One-way, from members of older versions: begins a stream of proposals. */
+  /** Starts a stream of proposals. A one-way frame that only older versions send. */
   public static final byte STREAM = 6;
 
-  /** One-way, from members of older versions: a header and a proposal. */
+  /** Carries a header and a proposal. A one-way frame that only older versions send. */
   public static final byte PROPOSE = 7;
 
   /**
@@ -32,50 +33,60 @@ public final class Frame {
    */
   public static final byte READ_INDEX = 8;
 
-  /** Whether the called member is still in this term, with the caller as its leader. */
+  /** Asks whether the called member is still in the given term, with the caller as its leader. */
   public static final byte CONFIRM = 9;
 
-  // Older versions use 10. Their leader repeats a change of members that was refused.
+  // Kind 10 is skipped because older versions use it. Their leader retries a membership change that
+  // was refused.
   public static final byte PING = 11;
   public static final byte SNAPSHOT_OPEN = 12;
   public static final byte SNAPSHOT_READ = 13;
 
-  /** Whether the others removed the caller. */
+  /** Asks whether the caller has been removed from the cluster. */
   public static final byte MEMBER = 14;
 
-  /** A call of the application. */
+  /** Carries a call made by the application. */
   public static final byte CALL = 15;
 
-  /** Instead of HELLO: requests the identity of the called member. */
+  /** Requests the identity of the called member. Sent instead of HELLO. */
   public static final byte DISCOVER = 16;
 
-  /** Whether the called member has no leader either. */
+  /** Asks whether the called member is also without a leader. */
   public static final byte LEADERLESS = 17;
 
   /**
-   * Instead of HELLO, with a lane after its body: the called member makes the calls over this
-   * connection, beginning with HELLO. Only sent after UNREACHED.
+   * Reverses the connection: the called member will make its calls over it, starting with HELLO.
+   * Sent instead of HELLO, with a lane appended to the body, and only in response to UNREACHED.
    */
   static final byte CALL_BACK = 19;
 
   static final byte REPLY = 20;
 
-  /** A reply with a code and a text. */
+  /** A reply that contains an error code and a message. */
   static final byte ERROR = 21;
 
-  /** One-way, to members of older versions: rejects the rest of the stream with this number. */
+  /**
+   * Rejects the rest of the stream with this call number. A one-way frame that is sent only to
+   * older versions.
+   */
   static final byte REFUSED = 22;
 
-  /** A part of a reply that is longer than a frame. Others follow, and the last one is a REPLY. */
+  /**
+   * One part of a reply that doesn't fit into a single frame. More parts follow, and the last one
+   * is sent as a REPLY.
+   */
   static final byte PART = 23;
 
   /**
-   * One-way, with a lane: the caller can't be dialled, and must call back. Members of older
-   * versions ignore this frame, because no call has the number 0.
+   * Tells the caller that it can't be dialled and must call back. A one-way frame whose body is a
+   * lane. Older versions ignore it, because no call has the number 0.
    */
   static final byte UNREACHED = 24;
 
-  /** Protocol and version. An incompatible change of the frames needs another number. */
+  /**
+   * Identifies the protocol and its version. An incompatible change to the frames requires a new
+   * number.
+   */
   public static final long MAGIC = 0x524F_5741_4E52_0001L;
 
   private static final int HEAD_BYTES = 1 + Long.BYTES;
@@ -90,12 +101,12 @@ public final class Frame {
     return number == 0 ? PeerRoute.Lane.SMALL : PeerRoute.Lane.LARGE;
   }
 
-  /** A decoder that rejects longer frames before it reads them. */
+  /** Returns a decoder that rejects frames longer than {@code bytesMax} before reading them. */
   static LengthFieldBasedFrameDecoder decoder(int bytesMax) {
     return new LengthFieldBasedFrameDecoder(bytesMax, 0, Integer.BYTES, 0, Integer.BYTES);
   }
 
-  /** Most bytes of a body in a frame. */
+  /** Returns the maximum size of a body that fits into a frame. */
   static int bodyBytesMax(int frameBytesMax) {
     return frameBytesMax - Integer.BYTES - HEAD_BYTES;
   }

@@ -20,25 +20,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the calls of one connection in order. Raft's calls run on the Raft thread. The
- * application's calls run on a thread that may block.
+ * Handles the calls that arrive on one connection, in order. Raft's calls run on the Raft thread,
+ * and the application's calls run on a thread that may block.
  */
 final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingCalls.class);
 
-  /** Time that a caller has to identify itself before it is disconnected. */
+  /** A caller that doesn't identify itself within this time is disconnected. */
   private static final Duration HELLO_MAX = Duration.ofSeconds(10);
 
-  /** Limits of a caller's unread replies, in bytes. Above the high mark, its calls aren't read. */
+  /**
+   * The limits, in bytes, on replies that a caller hasn't read yet. Above the high watermark, no
+   * more of its calls are read.
+   */
   private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(4 << 20, 16 << 20);
 
   private final Shared shared;
   private final EventExecutor asked;
 
-  /** The member that this one called back; 0 on an accepted connection. */
+  /** The id of the member that this member called back, or 0 on an accepted connection. */
   private final long expected;
 
-  /** The caller's id; 0 until it has identified itself. */
+  /** The caller's id, or 0 until the caller has identified itself. */
   private volatile long from;
 
   private volatile RaftMeasures.@Nullable OfPeer measured;
@@ -190,14 +193,14 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
           context,
           call,
           "refused a member of another cluster or address",
-          "member %016x of cluster %016x is here, not %016x of cluster %016x"
+          "this is member %016x of cluster %016x, not member %016x of cluster %016x"
               .formatted(memberId, clusterId, called, cluster));
     } else if (!admitted()) {
       reject(
           context,
           call,
           "refused a member without TLS",
-          "all members' peer URLs need TLS, and this connection has none");
+          "all members' peer URLs require TLS, but this connection doesn't use it");
     } else if (!callsBack) {
       from = caller;
       measured = shared.measures().of(caller);
@@ -246,7 +249,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
         });
   }
 
-  /** Stops reading calls while the caller doesn't read its replies. */
+  /** Stops reading calls while the caller isn't reading its replies. */
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     context.channel().config().setAutoRead(context.channel().isWritable());
@@ -257,7 +260,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     if (!(cause instanceof IOException)) {
       unreadable();
     }
-    // PeerTls logs handshakes.
+    // Failed handshakes are already logged by PeerTls.
     if (!(cause.getCause() instanceof SSLHandshakeException)) {
       LOG.atWarn()
           .addKeyValue("connection", context.channel())
@@ -267,7 +270,10 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     var _ = context.close();
   }
 
-  /** The JDK reports a caller that gives up its handshake as an "Unexpected exception". */
+  /**
+   * Returns the root cause, because the JDK reports a handshake that the caller abandoned merely as
+   * an "Unexpected exception".
+   */
   private static Throwable rootOf(Throwable thrown) {
     Throwable cause = thrown.getCause();
     return cause == null ? thrown : rootOf(cause);

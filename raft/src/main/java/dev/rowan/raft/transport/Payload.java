@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 
-/** The body of a frame. It is written after its size is known. */
+/** The body of a frame. Its size is determined before it is written. */
 public interface Payload {
   Payload EMPTY = ofLongs();
 
@@ -18,7 +18,7 @@ public interface Payload {
 
   void write(ByteBuf out);
 
-  /** A protobuf message, written directly into the frame. */
+  /** Returns a payload that serializes a protobuf message directly into the frame. */
   static Payload of(MessageLite message) {
     int size = message.getSerializedSize();
     return new Payload() {
@@ -42,7 +42,7 @@ public interface Payload {
     };
   }
 
-  /** Parses a message, and copies it out of the frame. */
+  /** Parses a message, copying its bytes out of the frame. */
   static <T> T parse(ByteBuf body, Parser<T> parser) {
     try {
       return parser.parseFrom(body.nioBuffer());
@@ -85,7 +85,7 @@ public interface Payload {
     return ofBytes(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** This body and then another one. */
+  /** Returns the concatenation of this payload and {@code next}. */
   default Payload then(Payload next) {
     Payload first = this;
     return new Payload() {

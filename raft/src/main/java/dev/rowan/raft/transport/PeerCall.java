@@ -8,13 +8,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that waits for its reply. Any thread; the event loop delivers the reply.
+ * A call that is waiting for its reply. Thread-safe; the event loop delivers the reply.
  *
- * <p>A failed call has one of two outcomes. Either it was never sent and never will be, or the
+ * <p>A failed call has one of two outcomes: either it was never sent and never will be, or the
  * other member may have executed it.
  */
 final class PeerCall<T> {
-  /** Most bytes of a reply in parts. No client accepts a larger response. */
+  /** The maximum size of a multi-part reply. No client accepts a larger response. */
   private static final int REPLY_BYTES_MAX = 1 << 30;
 
   private enum State {
@@ -28,12 +28,12 @@ final class PeerCall<T> {
   private final Function<ByteBuf, T> decoder;
   private final Runnable failed;
 
-  /** The parts of a reply that have arrived. */
+  /** The parts of the reply that have arrived so far. */
   private @Nullable ByteBuf parts;
 
   /**
-   * @param decoder reads the reply's body, which is valid during the call only
-   * @param failed runs if the call ends without a reply
+   * @param decoder reads the reply's body, which is valid only while the decoder runs
+   * @param failed runs if the call fails without a reply
    */
   PeerCall(Function<ByteBuf, T> decoder, Runnable failed) {
     this.failed = failed;
@@ -44,12 +44,12 @@ final class PeerCall<T> {
     return future;
   }
 
-  /** Marks the call as sent. Returns false if it has failed already and must not be sent. */
+  /** Marks the call as sent. Returns false if it has already failed and must not be sent. */
   boolean send() {
     return state.compareAndSet(State.WAITING, State.SENT);
   }
 
-  /** Ends the call because the connection is gone or the call timed out. */
+  /** Fails the call because the connection was lost or the call timed out. */
   void fail(String why) {
     State before = state.getAndSet(State.OVER);
     if (before != State.OVER && !future.isDone()) {
@@ -60,7 +60,7 @@ final class PeerCall<T> {
         new PeerError(never ? PeerError.Code.NOT_SENT : PeerError.Code.UNREACHABLE, why));
   }
 
-  /** Ends the call with the other member's rejection. */
+  /** Fails the call with the error that the other member returned. */
   void rejected(PeerError rejection) {
     future.completeExceptionally(rejection);
   }
@@ -71,7 +71,7 @@ final class PeerCall<T> {
     parts = known;
     if (part.readableBytes() > REPLY_BYTES_MAX - known.readableBytes()) {
       parts = null;
-      fail("the reply has more than " + REPLY_BYTES_MAX + " bytes");
+      fail("the reply is larger than " + REPLY_BYTES_MAX + " bytes");
     } else if (!future.isDone()) {
       known.writeBytes(part);
     }

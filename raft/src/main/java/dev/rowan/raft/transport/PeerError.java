@@ -10,17 +10,17 @@ import java.util.concurrent.ExecutionException;
 public final class PeerError extends IOException {
   /** The kind of failure. */
   public enum Code {
-    /** The connection failed. Whether the call was executed isn't known. */
+    /** The connection failed, and it is unknown whether the call was executed. */
     UNREACHABLE(1),
-    /** The member doesn't lead. Nothing was done. */
+    /** The called member isn't the leader. The call had no effect. */
     NOT_LEADER(2),
-    /** The change of members is impossible, or no disk has room for a snapshot. */
+    /** The membership change isn't possible, or there isn't enough disk space for a snapshot. */
     REFUSED(3),
     FAILED(4),
-    /** The call was never sent and never will be. Nothing was done. */
+    /** The call was never sent and never will be, so it had no effect. */
     NOT_SENT(5),
 
-    /** The caller is no member any more. Nothing was done. */
+    /** The caller has been removed from the cluster. The call had no effect. */
     REMOVED(6);
 
     private final long wire;

@@ -15,8 +15,9 @@ final class PeerHandshakes {
   }
 
   /**
-   * The check of a caller's certificate may look up names, so it runs on another thread. A caller
-   * on a unix socket comes from this machine.
+   * Sets up TLS on an accepted connection. The caller's certificate is verified on another thread,
+   * because that may involve DNS lookups. A caller on a unix socket is treated as coming from
+   * localhost.
    */
   static void accept(Channel channel, PeerTls tls) {
     String host =
@@ -37,10 +38,12 @@ final class PeerHandshakes {
         .handshakeFuture()
         .addListener(done -> {
           if (done.isSuccess()) {
-            // A resumed session would skip the check of a certificate that has expired since.
+            // Invalidate the session, because resuming it would skip the check of a certificate
+            // that has expired in the meantime.
             handler.engine().getSession().invalidate();
           } else if (channel.isActive()) {
-            // Without a connection there was no handshake.
+            // The failure is reported only on an open connection, because otherwise no handshake
+            // took place.
             tls.failed(handler.engine().getPeerHost(), done.cause());
           }
         });

@@ -23,8 +23,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another member. It is never repaired; {@link PeerRoute} opens the next one. Any
- * thread; nothing waits.
+ * A connection to another member. It never reconnects; {@link PeerRoute} opens a new connection
+ * instead. Thread-safe and non-blocking.
  */
 public final class PeerLink implements AutoCloseable {
   private final Map<Long, PeerCall<?>> calls = new ConcurrentHashMap<>();
@@ -33,7 +33,7 @@ public final class PeerLink implements AutoCloseable {
   private final PeerThreads threads;
   private final RaftMeasures.OfPeer measures;
 
-  /** Frames that were sent before the connection was made. Used by the event loop. */
+  /** Writes that were requested before the connection was established. Used by the event loop. */
   private final ArrayDeque<Runnable> early = new ArrayDeque<>();
 
   /** Used by the event loop. */
@@ -41,10 +41,13 @@ public final class PeerLink implements AutoCloseable {
 
   private volatile boolean nobodyListens;
 
-  /** The first failure; null while there is none. */
+  /** The reason for the first failure, or null if there hasn't been one. */
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
 
-  /** Calls that wait until the other member has confirmed its identity. Used by the event loop. */
+  /**
+   * Calls that are queued until the other member has confirmed its identity. Used by the event
+   * loop.
+   */
   private final ArrayDeque<Runnable> ungreeted = new ArrayDeque<>();
 
   /** Used by the event loop. */
@@ -52,21 +55,22 @@ public final class PeerLink implements AutoCloseable {
 
   private final CompletableFuture<Boolean> greeting = new CompletableFuture<>();
 
-  /** Null if the other member opened the connection. */
+  /** The address that was dialled, or null if the other member opened the connection. */
   private final @Nullable PeerAddress address;
 
   private final Consumer<PeerRoute.Lane> callBack;
   private final Runnable removed;
 
-  /** Whether the connection is a route's, which only the route closes. */
+  /** Whether the connection belongs to a route, in which case only the route may close it. */
   private volatile boolean shared;
 
   /**
-   * Begins to connect. Frames that are sent meanwhile follow later.
+   * Starts connecting. Frames that are sent in the meantime are queued until the connection is
+   * established.
    *
-   * @param connection opens the connection with this handler of its frames
+   * @param connection opens the connection, given the handler for its frames
    * @param callBack runs if the other member cannot reach this one
-   * @param removed runs if the other member refuses this one as removed
+   * @param removed runs if the other member refuses a call because this member has been removed
    */
   PeerLink(
       @Nullable PeerAddress address,
@@ -88,15 +92,15 @@ public final class PeerLink implements AutoCloseable {
         fail(String.valueOf(done.cause()));
       }
     });
-    String whose = address == null ? "of the member" : "to " + address;
+    String whose = address == null ? "from the member" : "to " + address;
     channel.closeFuture().addListener(closed -> fail("the connection " + whose + " was closed"));
   }
 
   /**
-   * Sends the first frame.
+   * Sends the HELLO frame.
    *
-   * @param atMost time that the other member has to confirm its identity
-   * @param entryBytesMax gets the other member's limit, if it names one
+   * @param atMost the time limit for the other member to confirm its identity
+   * @param entryBytesMax receives the other member's entry size limit, if it sends one
    */
   void greet(Payload hello, Duration atMost, LongConsumer entryBytesMax) {
     Function<ByteBuf, Boolean> reply =
@@ -126,12 +130,14 @@ public final class PeerLink implements AutoCloseable {
     var _ = greeting.thenAcceptAsync(outcome, threads.raft());
   }
 
-  /** Whether the other member has confirmed its identity, and the connection is still open. */
+  /**
+   * Returns whether the other member has confirmed its identity and the connection is still open.
+   */
   boolean works() {
     return (address == null || greeting.getNow(false)) && channel.isOpen();
   }
 
-  /** Whether one of these addresses was dialled. */
+  /** Returns whether this connection was dialled to one of the given addresses. */
   boolean leadsTo(List<PeerAddress> addresses) {
     return address != null && addresses.contains(address);
   }
@@ -140,18 +146,18 @@ public final class PeerLink implements AutoCloseable {
     return address == null && !PeerHandshakes.isSecure(channel);
   }
 
-  /** Makes {@link #close} do nothing. */
+  /** Marks the connection as belonging to a route, so that {@link #close} has no effect. */
   PeerLink shared() {
     shared = true;
     return this;
   }
 
-  /** Whether the connection was refused because no process listens there. */
+  /** Returns whether the connection was refused because no process is listening at the address. */
   boolean nobodyListens() {
     return nobodyListens;
   }
 
-  /** Why the connection is broken. */
+  /** Returns the reason why the connection is unusable. */
   String failure() {
     String why = failure.get();
     return why == null ? "not connected yet" : why;
@@ -162,9 +168,9 @@ public final class PeerLink implements AutoCloseable {
   }
 
   /**
-   * Calls the other member. The Raft thread completes the future, also after a timeout.
+   * Calls the other member. The future is completed on the Raft thread, even if the call times out.
    *
-   * @param decoder reads the reply's body, which is valid during the call only
+   * @param decoder reads the reply's body, which is valid only while the decoder runs
    */
   public <T> CompletableFuture<T> call(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
@@ -182,8 +188,8 @@ public final class PeerLink implements AutoCloseable {
   }
 
   /**
-   * Like {@link #call}, but sends only after the other member has confirmed its identity. So if the
-   * connection fails before, the call is known not to have been sent.
+   * Like {@link #call}, but sends the call only after the other member has confirmed its identity.
+   * If the connection fails before then, the call is known not to have been sent.
    */
   public <T> CompletableFuture<T> ask(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
@@ -205,10 +211,11 @@ public final class PeerLink implements AutoCloseable {
   }
 
   /**
-   * Like {@link #ask}, for a message that may take long to send. It has no time limit of its own
-   * while it is being sent: TCP closes the connection if the other machine accepts nothing.
+   * Like {@link #ask}, but for a message that may take a long time to send. No timeout applies
+   * while the message is being sent, because TCP closes the connection if the other host stops
+   * accepting data.
    *
-   * @param atMost longest wait for the answer once the message is sent
+   * @param atMost the time limit for the response, which starts once the message has been sent
    */
   <T> CompletableFuture<T> askLarge(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
@@ -245,7 +252,7 @@ public final class PeerLink implements AutoCloseable {
         threads
             .raft()
             .schedule(
-                () -> call.fail("no answer in time"), atMost.toMillis(), TimeUnit.MILLISECONDS);
+                () -> call.fail("no response in time"), atMost.toMillis(), TimeUnit.MILLISECONDS);
     var _ =
         call.future()
             .whenComplete((value, thrown) -> {
@@ -268,8 +275,8 @@ public final class PeerLink implements AutoCloseable {
     try {
       frame = Frame.encode(channel.alloc(), kind, number, body);
     } catch (OutOfMemoryError e) {
-      // Netty's own memory limit is reached. The caller retries.
-      fail(number, "no memory for a message: " + e.getMessage());
+      // Netty has reached its own memory limit. The caller will retry.
+      fail(number, "not enough memory for a message: " + e.getMessage());
       return channel.newFailedFuture(e);
     }
     measures.sent(frame.readableBytes());

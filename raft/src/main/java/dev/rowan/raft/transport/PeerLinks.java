@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to the other members, opened on demand: a {@link PeerRoute} to each. Any thread;
- * nothing waits.
+ * Manages the connections to the other members, with one {@link PeerRoute} for each. Connections
+ * are opened on demand. Thread-safe and non-blocking.
  */
 public final class PeerLinks implements AutoCloseable {
   private final RaftConfig config;
@@ -28,7 +28,7 @@ public final class PeerLinks implements AutoCloseable {
   private final boolean listensSecurely;
   private final Map<Long, PeerRoute> routes = new ConcurrentHashMap<>();
 
-  /** Null until the member listens. */
+  /** Null until this member has started listening. */
   private volatile @Nullable PeerServer server;
 
   private volatile boolean closed;
@@ -47,7 +47,10 @@ public final class PeerLinks implements AutoCloseable {
     listensSecurely = config.listensSecurely();
   }
 
-  /** Sets a member's address in Raft's set. The directory's addresses take precedence. */
+  /**
+   * Sets the address that Raft's membership lists for a member. Addresses from the peer directory
+   * take precedence.
+   */
   public void address(long peerId, String address) {
     if (config.tls() != null) {
       config.tls().expect(address);
@@ -60,8 +63,8 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * The connection to a member; null if its address isn't known, or if the last attempt failed a
-   * moment ago.
+   * Returns the connection to a member, or null if its address is unknown or if an attempt to
+   * connect has just failed.
    */
   public @Nullable PeerLink link(long peerId) {
     return link(Lane.SMALL, peerId);
@@ -72,7 +75,10 @@ public final class PeerLinks implements AutoCloseable {
     return route == null || closed ? null : route.link(lane);
   }
 
-  /** The term of the last forced recovery that this member descends from; 0 for none. */
+  /**
+   * Returns the term of the latest forced recovery that this member's state descends from, or 0 if
+   * there was none.
+   */
   public long recovery() {
     return recovery;
   }
@@ -81,24 +87,28 @@ public final class PeerLinks implements AutoCloseable {
     recovery = term;
   }
 
-  /** The {@link #recovery} that another member has named. */
+  /** Returns the {@link #recovery} term that another member has reported. */
   public long recoveryOf(long peerId) {
     return recoveries.getOrDefault(peerId, 0L);
   }
 
   /**
-   * The size of the largest entry that another member accepts. This member's, until it is known.
+   * Returns the size of the largest entry that another member accepts. Until that is known, returns
+   * this member's own limit.
    */
   public long entryBytesMax(long peerId) {
     return entryLimits.getOrDefault(peerId, (long) config.limits().entryBytesMax());
   }
 
-  /** Whether another member has refused a call of this one as that of a removed member. */
+  /** Returns whether another member has refused a call because this member has been removed. */
   public boolean refusedAsRemoved() {
     return refusedAsRemoved;
   }
 
-  /** Called when a member connects. The next call to it skips the pause after a failed attempt. */
+  /**
+   * Called when another member connects. The next call to that member skips the backoff that
+   * follows a failed attempt.
+   */
   void greetedBy(long peerId, long itsRecovery) {
     if (itsRecovery > 0) {
       recoveries.merge(peerId, itsRecovery, Math::max);
@@ -109,18 +119,23 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /** Whether the last attempts to connect to a member were rejected, at each of its addresses. */
+  /**
+   * Returns whether the latest attempt to connect to a member was refused at each of its addresses.
+   */
   public boolean nobodyListens(long peerId) {
     PeerRoute route = routes.get(peerId);
     return route != null && route.nobodyListens();
   }
 
-  /** A connection for a transfer, which the caller closes. */
+  /** Returns a connection for a transfer. The caller must close it. */
   public PeerLink fresh(long peerId, String address) {
     return fresh(peerId, address, config.timing().election());
   }
 
-  /** A connection for a transfer, to a member that may take longer to confirm its identity. */
+  /**
+   * Returns a connection for a transfer, with a custom time limit for the member to confirm its
+   * identity.
+   */
   public PeerLink fresh(long peerId, String address, Duration greetingMax) {
     PeerRoute route = route(peerId, address);
     route.place(address);
@@ -132,7 +147,7 @@ public final class PeerLinks implements AutoCloseable {
     return route == null ? null : route.place();
   }
 
-  /** Calls a member over its connection. */
+  /** Calls a member over the connection for small messages. */
   public <T> CompletableFuture<T> call(
       long peerId, byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
     PeerLink link = link(Lane.SMALL, peerId);
@@ -140,9 +155,9 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Calls a member over its connection for large messages.
+   * Calls a member over the connection for large messages.
    *
-   * @param atMost longest wait for the answer once the message is sent
+   * @param atMost the time limit for the response, which starts once the message has been sent
    */
   public <T> CompletableFuture<T> callLarge(
       long peerId, byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
@@ -194,7 +209,10 @@ public final class PeerLinks implements AutoCloseable {
     return listensSecurely;
   }
 
-  /** False once this member knows that the quorum's change to TLS is complete. */
+  /**
+   * Returns whether connections without TLS are accepted. They are refused once this member knows
+   * that the quorum has completed its migration to TLS.
+   */
   boolean admitsPlain() {
     return !listensSecurely || !config.directory().allSecure();
   }
@@ -210,7 +228,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /** Opens a connection over which a member can call this one. */
+  /** Opens a connection over which the other member can call this one. */
   private void callBack(long peerId, Lane lane) {
     PeerServer listening = server;
     PeerRoute route = routes.get(peerId);
@@ -220,10 +238,12 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Adopts a connection that a member opened for this one's calls. Runs on the Raft thread.
+   * Adopts a connection that another member opened so that this member can call it. Runs on the
+   * Raft thread.
    *
-   * @param frames the connection's handler, which is replaced
-   * @return false if it isn't needed, or proves less about the member than dialling would
+   * @param frames the connection's current handler, which is replaced
+   * @return false if the connection isn't needed, or if it authenticates the member less strongly
+   *     than a dialled connection would
    */
   boolean calledBack(long peerId, Lane lane, Channel channel, ChannelHandler frames) {
     PeerRoute route = routes.get(peerId);

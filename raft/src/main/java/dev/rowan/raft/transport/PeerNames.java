@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Resolves other members' names on threads that may block. Netty's default resolver uses the event
- * loop, which is the Raft thread. An unresponsive name server would then cost the leader its
- * leadership. If a name has several addresses, this resolver picks one that accepts connections.
+ * Resolves the host names of other members on threads that may block. Netty's default resolver runs
+ * on the event loop, which is the Raft thread, so an unresponsive name server would cause the
+ * leader to lose its leadership. If a name has several addresses, this resolver picks one that
+ * accepts connections.
  */
 final class PeerNames extends AbstractAddressResolver<InetSocketAddress> {
   static final AddressResolverGroup<InetSocketAddress> GROUP =
@@ -26,7 +27,7 @@ final class PeerNames extends AbstractAddressResolver<InetSocketAddress> {
         }
       };
 
-  /** Time for one of several addresses to answer. */
+  /** The time limit for an address to accept a connection, if the name has several addresses. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
 
   private PeerNames(EventExecutor executor) {

@@ -11,31 +11,40 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to one other member. Any thread; nothing waits.
+ * Manages the connections to one other member. Thread-safe and non-blocking.
  *
- * <pre>
- * an address fails         the next one is dialled at once, until each has been tried
- * the addresses change     a working connection stays until a new address answers: the member
- *                          may move only at its next start
- * the member is not there  it is asked to call back, if it has a connection to this member. The
- *                          connection that it then opens is used like one that was dialled
- * </pre>
+ * <ul>
+ * <li>If an address fails, the next one is dialled immediately, until all have been tried.
+ * <li>If the addresses change, a working connection stays in use until a new address responds,
+ *     because the member may not move until it restarts.
+ * <li>If the member can't be dialled but has a connection to this member, it is asked to call back.
+ *     The connection that it then opens is used like a dialled one.
+ * </ul>
  */
 final class PeerRoute {
-  /** Election timeouts between attempts to replace a connection to an unlisted address. */
+  /**
+   * The number of election timeouts between attempts to replace a connection whose address isn't
+   * among the member's current addresses.
+   */
   private static final int REPLACE_AFTER_ELECTIONS = 10;
 
-  /** The use of a connection. Heartbeats would wait behind large messages. */
+  /**
+   * The kind of traffic that a connection carries. Large messages have their own connection so that
+   * heartbeats don't queue behind them.
+   */
   enum Lane {
     SMALL,
     LARGE
   }
 
-  /** The connection of a lane. Written under the route's lock. */
+  /** Holds the connection of one lane. Modified only under the route's lock. */
   private static final class Slot {
     volatile @Nullable PeerLink link;
 
-    /** The member's addresses at the last attempt; empty if the next one needs no pause. */
+    /**
+     * The member's addresses at the time of the last attempt. Empty if the next attempt needs no
+     * backoff.
+     */
     List<PeerAddress> dialled = List.of();
 
     long dialledNanos;
@@ -58,7 +67,7 @@ final class PeerRoute {
 
   private volatile String place;
 
-  /** Advances to the next address when one fails. */
+  /** Selects the address to dial, and is incremented when that address fails. */
   private int turn;
 
   private boolean closed;
@@ -87,7 +96,7 @@ final class PeerRoute {
     return lane == Lane.SMALL ? small : large;
   }
 
-  /** The lane's connection; null if the last attempt failed a moment ago. */
+  /** Returns the lane's connection, or null if an attempt to connect has just failed. */
   @Nullable PeerLink link(Lane lane) {
     PeerLink link = slot(lane).link;
     List<PeerAddress> addresses = addresses();
@@ -116,7 +125,9 @@ final class PeerRoute {
   }
 
   /**
-   * @param attempts most addresses to try
+   * Dials the member's next address.
+   *
+   * @param attempts the maximum number of addresses to try
    */
   private void dial(Lane lane, int attempts) {
     if (closed) {
@@ -133,7 +144,7 @@ final class PeerRoute {
     made.whenGreeted(greeted -> dialled(lane, address, made, greeted, attempts - 1));
   }
 
-  /** The address to dial now. */
+  /** Returns the address to dial next. */
   synchronized PeerAddress next() {
     List<PeerAddress> addresses = addresses();
     return addresses.get(Math.floorMod(turn, addresses.size()));
@@ -171,7 +182,10 @@ final class PeerRoute {
     }
   }
 
-  /** The calls of a replaced connection still get their replies. */
+  /**
+   * Switches the slot to a new connection. A working old connection stays open for a while, so that
+   * its pending calls still receive their replies.
+   */
   private void use(Slot slot, PeerLink link) {
     PeerLink old = slot.link;
     slot.link = link;
@@ -187,8 +201,8 @@ final class PeerRoute {
   }
 
   /**
-   * A connection for a transfer, which the caller closes. Returns the lane for large messages if
-   * the member can't be dialled at its addresses.
+   * Returns a connection for a transfer, which the caller must close. If the member can't be
+   * dialled at its addresses, returns the shared connection for large messages instead.
    */
   synchronized PeerLink fresh(Duration greetingMax) {
     PeerLink shared = large.link;
@@ -209,7 +223,10 @@ final class PeerRoute {
     return made;
   }
 
-  /** Adopts a connection that the member opened. Returns false if the lane has one that works. */
+  /**
+   * Adopts a connection that the other member opened. Returns false if the lane already has a
+   * working connection.
+   */
   synchronized boolean calledBack(Lane lane, Supplier<PeerLink> link) {
     Slot slot = slot(lane);
     if (closed || slot.works()) {
@@ -225,7 +242,7 @@ final class PeerRoute {
     return true;
   }
 
-  /** Lets the next call skip the pause after a failed attempt. */
+  /** Lets the next call skip the backoff that follows a failed attempt. */
   synchronized void resetBackoff() {
     refused.clear();
     for (Slot slot : List.of(small, large)) {
@@ -236,12 +253,12 @@ final class PeerRoute {
     }
   }
 
-  /** Whether the last attempt at each address was refused. */
+  /** Returns whether the latest attempt to connect was refused at each address. */
   synchronized boolean nobodyListens() {
     return !small.works() && refused.containsAll(addresses());
   }
 
-  /** Why the lane has no connection. */
+  /** Returns the reason why the lane has no connection. */
   String failure(Lane lane) {
     PeerLink link = slot(lane).link;
     return link == null ? "not connected yet" : link.failure();

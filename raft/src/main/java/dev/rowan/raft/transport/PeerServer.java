@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Accepts connections of other members, and opens call-back connections for members that can't dial
- * this one. Any thread.
+ * Accepts connections from other members, and opens call-back connections for members that can't
+ * dial this one. Thread-safe.
  */
 public final class PeerServer implements AutoCloseable {
   private final RaftConfig config;
@@ -58,7 +58,7 @@ public final class PeerServer implements AutoCloseable {
             (kind, from, body, rejection) -> service.call(kind, from, body, rejection));
   }
 
-  /** Opens the listeners. Calls are rejected until {@link #serve}. */
+  /** Opens the listeners. Calls are rejected until {@link #serve} is called. */
   public static PeerServer open(
       RaftConfig config,
       int frameBytesMax,
@@ -110,18 +110,19 @@ public final class PeerServer implements AutoCloseable {
     };
   }
 
-  /** Answers calls from now on. */
+  /** Starts passing calls to the given service. */
   public void serve(PeerService to) {
     service = to;
   }
 
-  /** Rejects calls from now on, because the member stops. */
+  /** Rejects all further calls, because the member is stopping. */
   public void reject() {
     service = rejecting("the member is stopping");
   }
 
   /**
-   * Sends a call-back request to a member. Uses each of its connections, because some may be dead.
+   * Sends a call-back request to a member over each of its connections, because some of them may be
+   * dead.
    */
   void askToCallBack(long peerId, Lane lane) {
     for (Channel channel : open) {
@@ -133,9 +134,9 @@ public final class PeerServer implements AutoCloseable {
   }
 
   /**
-   * Opens a connection over which a member can call this one. Runs on the Raft thread.
+   * Opens a connection over which another member can call this one. Runs on the Raft thread.
    *
-   * @param connection dials the member, with this handler of the frames
+   * @param connection dials the member, given the handler for the connection's frames
    */
   void callBack(long peerId, Lane lane, Function<ChannelHandler, ChannelFuture> connection) {
     CallBack begun = new CallBack(peerId, lane);
@@ -156,7 +157,7 @@ public final class PeerServer implements AutoCloseable {
     });
   }
 
-  /** The first TCP address. */
+  /** Returns the address of the first TCP listener. */
   public InetSocketAddress address() {
     return listening.stream()
         .map(Channel::localAddress)

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A member's answers to other members. */
+/** Handles the calls that a member receives from other members. */
 public interface PeerService {
 
   /** Sends the rejection of a one-way call. */
@@ -14,10 +14,10 @@ public interface PeerService {
   }
 
   /**
-   * Executes a call. One thread runs the calls of a connection, in their order.
+   * Executes a call. The calls of one connection run in order, on a single thread.
    *
-   * @param body valid until this returns
-   * @return the reply's body; null for a one-way call
+   * @param body the call's body, which is valid only until this method returns
+   * @return the reply's body, or null for a one-way call
    */
   @Nullable CompletableFuture<Payload> call(byte kind, long from, ByteBuf body, Rejection rejection)
       throws IOException;

@@ -33,11 +33,11 @@ import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the sockets between members: TCP or unix, over epoll or NIO. Any thread. */
+/** Opens the TCP or unix sockets between members, using epoll or NIO. Thread-safe. */
 final class PeerSockets {
   private PeerSockets() {}
 
-  /** Begins a connection that sends and receives frames. */
+  /** Starts opening a connection that sends and receives frames. */
   static ChannelFuture connect(
       EventLoopGroup loops,
       PeerAddress address,
@@ -75,8 +75,8 @@ final class PeerSockets {
   }
 
   /**
-   * Closes the connection after two election timeouts without a TCP acknowledgement. A new
-   * connection may take another route.
+   * Configures the connection to close after two election timeouts without a TCP acknowledgement,
+   * because a new connection may take a different network path.
    */
   static void limitSilence(Channel channel, Duration election) {
     if (channel instanceof EpollSocketChannel) {
@@ -88,7 +88,7 @@ final class PeerSockets {
 
   private static void secure(Channel channel, PeerAddress address, @Nullable PeerTls tls) {
     if (tls == null) {
-      forbid(channel, "it needs TLS, and this member has no certificate for other members");
+      forbid(channel, "it requires TLS, but this member has no peer certificate");
       return;
     }
     try {
@@ -114,12 +114,13 @@ final class PeerSockets {
             });
   }
 
-  /** Whether a connection failed because no process listens there. */
+  /** Returns whether a connection failed because no process is listening at the address. */
   static boolean nobodyListens(PeerAddress address, Throwable failure) {
     if (failure instanceof ConnectTimeoutException || failure instanceof PeerError) {
       return false;
     }
-    // A missing file has no exception of its own.
+    // A missing socket file has no specific exception type, so any failure on a unix socket is
+    // treated as a missing listener.
     return failure instanceof ConnectException || address.place().startsWith(PeerAddress.UNIX);
   }
 

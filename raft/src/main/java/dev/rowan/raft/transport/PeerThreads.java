@@ -17,14 +17,14 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of this module. Ratis creates its own.
+ * The threads of this module, apart from those that Ratis creates itself.
  *
- * @param raft serves all connections and timeouts; never waits
- * @param ratis runs the calls to Ratis that may block on its lock or on the disk, in order
- * @param store stores applied entries once they have waited long enough
- * @param asked run the application's calls, so that these don't delay Raft. The calls of one
+ * @param raft serves all connections and timeouts, and never blocks
+ * @param ratis runs, in order, the calls to Ratis that may block on its lock or on the disk
+ * @param store stores applied entries after a short delay
+ * @param asked runs the application's calls, so that they don't delay Raft. The calls of one
  *     connection run in order
- * @param transfers write, send, fetch and check snapshots
+ * @param transfers writes, sends, fetches and verifies snapshots
  */
 public record PeerThreads(
     EventLoop raft,
@@ -46,24 +46,30 @@ public record PeerThreads(
         Executors.newFixedThreadPool(TRANSFERS, named("rowan-transfer")));
   }
 
-  /** One thread, which ignores new tasks after its shutdown. */
+  /** Returns a single-threaded executor that ignores new tasks after shutdown. */
   private static ScheduledExecutorService single(DefaultThreadFactory thread) {
     var single = new ScheduledThreadPoolExecutor(1, thread, new ThreadPoolExecutor.DiscardPolicy());
     single.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return single;
   }
 
-  /** A thread that closes Ratis, which may hang. */
+  /**
+   * Returns a builder for the thread that closes Ratis. It is a daemon thread because closing may
+   * hang.
+   */
   public static Thread.Builder.OfPlatform closing() {
     return Thread.ofPlatform().daemon().name("rowan-closing");
   }
 
-  /** A thread that looks up a member's name, or checks a certificate's names. */
+  /**
+   * Returns a builder for threads that resolve a member's host name or check the names in a
+   * certificate.
+   */
   static Thread.Builder.OfVirtual lookup() {
     return Thread.ofVirtual().name("rowan-lookup");
   }
 
-  /** An event loop for a process that isn't a member yet. The caller shuts it down. */
+  /** Creates an event loop for a process that isn't a member yet. The caller must shut it down. */
   static EventLoopGroup loop() {
     return loop(named("rowan-peers"));
   }
@@ -87,7 +93,8 @@ public record PeerThreads(
         .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     try {
-      // Its last call may still write to the member's directory.
+      // Wait for this executor, because its last task may still be writing to the member's
+      // directory.
       var _ = ratis.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

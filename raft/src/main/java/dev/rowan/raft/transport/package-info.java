@@ -1,4 +1,7 @@
-/** Connections between members: frames, calls and their replies, and the threads. */
+/**
+ * The transport between members: connections, frames, calls and their replies, and the threads that
+ * serve them.
+ */
 @NullMarked
 package dev.rowan.raft.transport;
 

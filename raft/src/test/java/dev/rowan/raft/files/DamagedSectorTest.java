@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** A disk loses a sector of the newest log file, which then reads as zeros. */
+/**
+ * Tests recovery when the disk has lost a sector of the newest log file, so that the sector reads
+ * as zeros.
+ */
 @Suite.Ci
 class DamagedSectorTest {
   private static final int SECTOR = SegmentFile.SECTOR_BYTES;
@@ -56,17 +59,17 @@ class DamagedSectorTest {
     assertThat(file).hasBinaryContent(before);
   }
 
-  /** The state is in memory, so only the log has the entries. */
+  /** The state machine hasn't been persisted, so the entries exist only in the log. */
   @ParameterizedTest
   @ValueSource(ints = {0, 3})
-  void moreEntriesThanOneWriteHasAreNotDropped(int sector) throws Exception {
+  void startupFailsIfDamageAffectsMoreEntriesThanOneWrite(int sector) throws Exception {
     Cluster cluster = withEntries(40);
 
     assertRejected(cluster, loseSector(cluster, sector), " entries follow");
   }
 
   @Test
-  void entryThatWasAppliedIsNotDropped() throws Exception {
+  void startupFailsIfDamageAffectsAppliedEntry() throws Exception {
     Cluster cluster = withEntries(8);
     cluster.ledger(1).persist();
 
@@ -74,7 +77,7 @@ class DamagedSectorTest {
   }
 
   @Test
-  void lastWriteMayBeTornAndItsCutIsLogged() throws Exception {
+  void tornLastWriteIsTruncatedWithWarning() throws Exception {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     var logger = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(LogFiles.class);
     logger.setLevel(Level.WARN);

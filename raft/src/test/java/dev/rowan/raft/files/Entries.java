@@ -7,7 +7,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** Entries of Raft's log, for tests of its files. */
+/** Helpers that create Raft log entries and truncate log files in tests. */
 final class Entries {
   private Entries() {}
 
@@ -21,7 +21,7 @@ final class Entries {
         .build();
   }
 
-  /** Cuts a file off behind so many bytes. */
+  /** Truncates a file to the given size. */
   static void cut(SegmentFile file, long bytes) throws IOException {
     try (FileChannel channel = FileChannel.open(file.path(), StandardOpenOption.WRITE)) {
       channel.truncate(bytes);

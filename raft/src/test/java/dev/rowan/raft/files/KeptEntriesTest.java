@@ -18,7 +18,7 @@ class KeptEntriesTest {
   }
 
   @Test
-  void entriesBehindACopyStayUntilItsReceiverHasThem() {
+  void entriesAfterSnapshotAreRetainedUntilReceiverCatchesUp() {
     kept.writing(MEMBER);
     assertThat(kept.deletable(500, has(-1))).isEqualTo(-1);
 
@@ -49,7 +49,7 @@ class KeptEntriesTest {
   }
 
   @Test
-  void copyThatCouldNotBeWrittenKeepsNothing() {
+  void failedSnapshotDoesNotRetainEntries() {
     kept.writing(MEMBER);
     kept.failed(MEMBER);
 

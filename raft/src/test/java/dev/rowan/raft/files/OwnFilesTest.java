@@ -19,7 +19,7 @@ class OwnFilesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"raft.db", "snapshots/2-16-1/state.bin", "log/1", "log", "member.new"})
-  void aFolderWithAStrangersFileIsRejected(String name) throws Exception {
+  void directoryWithAnotherProgramsFileIsRejected(String name) throws Exception {
     Path theirs = folder.resolve(name);
     Files.createDirectories(theirs.getParent());
     Files.writeString(theirs, "theirs");
@@ -30,7 +30,7 @@ class OwnFilesTest {
   }
 
   @Test
-  void anInterruptedFirstStartIsNoObstacle() throws Exception {
+  void directoryLeftByInterruptedFirstStartupIsAccepted() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.close(1);
       Path volume = Files.createDirectory(folder.resolve("volume"));
@@ -45,7 +45,7 @@ class OwnFilesTest {
   }
 
   @Test
-  void aStartDeletesOnlyItsOwnSnapshots() throws Exception {
+  void startupDeletesSnapshotsButNoOtherFiles() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.close(1);
       Path snapshots = RaftFolder.snapshots(cluster.folder(1));

@@ -40,7 +40,7 @@ class RaftFolderTest {
 
   @TempDir Path folder;
 
-  /** A member that has ten entries, and is closed. */
+  /** Returns a single-member cluster that has written ten entries and has been stopped. */
   private Cluster used() throws Exception {
     Cluster cluster = Cluster.of(1, folder);
     for (int i = 0; i < 10; i++) {
@@ -67,7 +67,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aTakenAddressIsNamed() throws Exception {
+  void startupFailsAndReportsAddressThatIsInUse() throws Exception {
     try (ServerSocket taken = new ServerSocket(0)) {
       Cluster cluster = new Cluster(folder);
       cluster.name(
@@ -80,7 +80,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aFolderOfAnotherMemberOrClusterIsRejected() throws Exception {
+  void directoryOfAnotherMemberOrClusterIsRejected() throws Exception {
     Cluster cluster = used();
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     RaftConfig other =
@@ -102,7 +102,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aLogThatIsGoneIsNotBegunAnew() throws Exception {
+  void missingLogFailsStartupInsteadOfBeingRecreated() throws Exception {
     Cluster cluster = used();
     Folders.clear(cluster.folder(1).resolve("log"));
 
@@ -112,7 +112,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aStateWithoutTheLogThatMadeItIsRejected() throws Exception {
+  void persistedStateWithoutItsLogIsRejected() throws Exception {
     Cluster cluster = used();
     cluster.ledger(1).persist();
     Path gone = cluster.config(1, RaftConfig.Start.NEW).folder();
@@ -138,7 +138,10 @@ class RaftFolderTest {
         .resolve("received-%d-%d".formatted(term, RECEIVED_INDEX));
   }
 
-  /** As Ratis leaves the log when a state was received and the log goes on behind it. */
+  /**
+   * Rewrites the log as Ratis leaves it when a snapshot was received and the log continues after
+   * that snapshot.
+   */
   private long logBehindReceived(Cluster cluster) throws IOException {
     SegmentFile open = openSegment(cluster);
     SegmentFile.Content content = open.read();
@@ -152,7 +155,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aReceivedStateIsTakenOverThoughTheLogHasAGapBeforeIt() throws Exception {
+  void receivedSnapshotIsInstalledDespiteEarlierGapInLog() throws Exception {
     try (Cluster cluster = used()) {
       long term = logBehindReceived(cluster);
       Path received = received(cluster, term);
@@ -170,7 +173,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aReceivedStateThatCannotBeReadIsLeftOutWhereTheLogGoesOn() throws Exception {
+  void unreadableSnapshotIsIgnoredIfLogIsComplete() throws Exception {
     try (Cluster cluster = used()) {
       Path received = Files.writeString(received(cluster, 1), "none");
 
@@ -183,7 +186,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aReceivedStateThatCannotBeReadIsNamedWhereTheLogNeedsIt() throws Exception {
+  void unreadableSnapshotFailsStartupIfLogDependsOnIt() throws Exception {
     try (Cluster cluster = used()) {
       long term = logBehindReceived(cluster);
       Path received = Files.writeString(received(cluster, term), "none");
@@ -195,9 +198,12 @@ class RaftFolderTest {
     }
   }
 
-  /** The log begins behind what each was given, so it isn't all that a later member needs. */
+  /**
+   * The log starts after the state that each initial member was seeded with, so the log alone isn't
+   * enough for a member that joins later.
+   */
   @Test
-  void aStateThatTheFirstMembersBeginWithIsGivenToWhoJoins() throws Exception {
+  void joiningMemberReceivesSeededStateAsSnapshot() throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 3; id++) {
         cluster.name(id, Ports.freeAddress());
@@ -220,7 +226,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aDamagedEntryIsNamedWithItsFileAndNothingIsChanged() throws Exception {
+  void damagedLogFileIsReportedAndLeftUnchanged() throws Exception {
     Cluster cluster = used();
     SegmentFile segment = openSegment(cluster);
     overwrite(segment.path(), 120, new byte[] {0x55});
@@ -235,7 +241,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void anEntryThatACrashCutOffIsDropped() throws Exception {
+  void entryTornByCrashIsDropped() throws Exception {
     Cluster cluster = used();
     SegmentFile segment = openSegment(cluster);
     long end = segment.read().bytes();
@@ -253,9 +259,9 @@ class RaftFolderTest {
     }
   }
 
-  /** A killed process may have left entries that only the file system's cache holds. */
+  /** A killed process may have left entries that exist only in the file system's cache. */
   @Test
-  void theLogIsOnTheDiskBeforeItsEntriesCount() throws Exception {
+  void existingLogIsSyncedToDiskAtStartup() throws Exception {
     Cluster cluster = used();
     SegmentFile segment = openSegment(cluster);
 
@@ -269,8 +275,9 @@ class RaftFolderTest {
   }
 
   @Test
-  void aVoteIsOnTheDiskUnderItsNameBeforeItCounts() throws Exception {
-    // To begin to record takes time, in which no other member may stand for election.
+  void electionSyncsDirectoriesOfVoteFiles() throws Exception {
+    // Starting the recording of syncs takes time, and no other member may start an election during
+    // that time.
     try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
       long next = cluster.aFollower();
       try (Syncs syncs = new Syncs()) {
@@ -285,9 +292,9 @@ class RaftFolderTest {
     }
   }
 
-  /** It becomes the leader without asking anybody for a vote. */
+  /** A sole voter becomes the leader without requesting any votes. */
   @Test
-  void theVoteOfASoleVoterIsOnTheDiskBeforeLearnersGetEntries() throws Exception {
+  void soleVoterSyncsItsVoteBeforeReplicatingToLearners() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
@@ -304,7 +311,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aStateThatIsAheadOfItsOwnLogGoesOn() throws Exception {
+  void memberRestartsWhenStateIsAheadOfLog() throws Exception {
     Cluster cluster = used();
     cluster.ledger(1).persist();
     SegmentFile segment = openSegment(cluster);
@@ -322,7 +329,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void aMissingFileOfTheLogIsNoticed() throws Exception {
+  void missingLogFileIsDetected() throws Exception {
     Cluster cluster = used();
     SegmentFile segment = openSegment(cluster);
     Files.move(segment.path(), segment.path().resolveSibling("log_inprogress_5"));
@@ -333,7 +340,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void theLastOneGoesOnAloneIfItIsTold() throws Exception {
+  void forceNewClusterLetsSurvivingMemberContinueAlone() throws Exception {
     Cluster cluster = Cluster.of(3, folder);
     cluster.write("together");
     cluster.awaitSame("together");
@@ -352,7 +359,10 @@ class RaftFolderTest {
     }
   }
 
-  /** A member with a file for each start, whose state has all entries. */
+  /**
+   * Returns a stopped member that has one log file for each startup, and whose state machine has
+   * applied all entries.
+   */
   private Cluster restarted() throws Exception {
     Cluster cluster = used();
     for (int start = 0; start < 3; start++) {
@@ -365,7 +375,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void filesBeforeAGapThatTheStateHasPassedAreDeleted() throws Exception {
+  void logFilesBeforeAlreadyAppliedGapAreDeleted() throws Exception {
     Cluster cluster = restarted();
     cluster.ledger(1).persist();
     List<SegmentFile> files = new LogFiles(openSegment(cluster).path().getParent()).list();
@@ -381,7 +391,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void membersFileThatAFullDiskLeftEmptyIsRestoredFromTheLog() throws Exception {
+  void emptyMembersFileIsRestoredFromLog() throws Exception {
     try (Cluster cluster = used()) {
       Files.write(openSegment(cluster).path().resolveSibling(MembersFile.NAME), new byte[0]);
 
@@ -392,9 +402,9 @@ class RaftFolderTest {
     }
   }
 
-  /** Ratis deletes the later files, truncates a file, and then renames it. */
+  /** Ratis deletes the later files, truncates the remaining one, and only then renames it. */
   @Test
-  void fileThatWasTruncatedAndNotRenamedIsUsed() throws Exception {
+  void logFileTruncatedButNotRenamedIsAccepted() throws Exception {
     Cluster cluster = restarted();
     List<SegmentFile> files = new LogFiles(openSegment(cluster).path().getParent()).list();
     Files.delete(files.getLast().path());

@@ -18,14 +18,19 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader's state has other entries than the log of the member that gets it. */
+/**
+ * Tests the case where the leader's snapshot conflicts with the log of the member that receives it.
+ */
 @Suite.Ci
 class ReplacedLogTest {
   @TempDir Path folder;
 
-  /** As if the process ended once the state was received, before its members were written. */
+  /**
+   * Simulates a process that exited after receiving the snapshot, but before saving the snapshot's
+   * membership.
+   */
   @Test
-  void aStateThatReplacesTheLogGoesOnWithTheMembersThatTheLogHad() throws Exception {
+  void membershipFromLogIsUsedWhenSnapshotReplacesLog() throws Exception {
     Cluster cluster = Cluster.of(1, folder);
     for (int i = 0; i < 10; i++) {
       cluster.write("entry" + i);
@@ -36,7 +41,7 @@ class ReplacedLogTest {
     Ledger.seed(cluster.folder(1).resolve("ledger"), "another's", received);
 
     try (cluster) {
-      // It knows the members only from its directory.
+      // When started with JOIN, the member can learn the membership only from its directory.
       cluster.open(1, RaftConfig.Start.JOIN);
       cluster.write("after");
       assertThat(cluster.ledger(1).texts()).containsExactly("another's", "after");
@@ -44,10 +49,11 @@ class ReplacedLogTest {
   }
 
   /**
-   * As if the process ended once it had received a state that ends where a file of the log ends.
+   * Simulates a process that exited after receiving a snapshot whose last index is also the last
+   * index of a log file.
    */
   @Test
-  void whatFollowedAReplacedEntryIsNotAppliedToAReceivedState() throws Exception {
+  void entriesAfterConflictingEntryAreNotAppliedToSnapshot() throws Exception {
     RaftConfig.Limits smallFiles =
         new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 1_000, 4 << 10);
     Cluster cluster = new Cluster(folder, smallFiles, null).begin(1);
@@ -78,9 +84,9 @@ class ReplacedLogTest {
     }
   }
 
-  /** A received state doesn't hide that the log is lost. */
+  /** A received snapshot must not mask the loss of the log. */
   @Test
-  void aMissingLogIsNoticedNextToAReceivedState() throws Exception {
+  void missingLogIsDetectedDespiteReceivedSnapshot() throws Exception {
     Cluster cluster = Cluster.of(1, folder);
     cluster.write("entry");
     cluster.close(1);

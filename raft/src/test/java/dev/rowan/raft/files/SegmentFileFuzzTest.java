@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Files of the log that were cut off or damaged. */
+/** Fuzzes the reader with truncated and damaged log files. */
 class SegmentFileFuzzTest extends FileFuzzContract {
   @Override
   protected List<byte[]> samples() throws IOException {
@@ -35,7 +35,9 @@ class SegmentFileFuzzTest extends FileFuzzContract {
     return log.toByteArray();
   }
 
-  /** An entry as it is written: its length, itself, and the checksum of both. */
+  /**
+   * Encodes an entry as it is stored in the file: its length, its bytes, and the checksum of both.
+   */
   private static byte[] entry(long index, int dataBytes) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Entries.proposal(index, new byte[dataBytes]).writeDelimitedTo(out);

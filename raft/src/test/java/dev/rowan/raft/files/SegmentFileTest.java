@@ -21,7 +21,7 @@ class SegmentFileTest {
   @TempDir Path folder;
 
   @Test
-  void aNameWithMoreDigitsThanAnIndexIsNoneOfTheLog() {
+  void fileNameWithOverlongIndexIsNotALogFile() {
     assertThat(SegmentFile.of(Path.of("log_1-99999999999999999999"))).isNull();
     assertThat(SegmentFile.of(Path.of("log_inprogress_99999999999999999999"))).isNull();
     assertThat(SegmentFile.of(Path.of("log_1-20"))).isNotNull();
@@ -41,17 +41,23 @@ class SegmentFileTest {
     }
   }
 
-  /** Ten entries of a little more than a sector, of which one sector never reached the disk. */
+  /**
+   * Returns a file of ten entries, each slightly larger than a sector, in which the given sector
+   * never reached the disk.
+   */
   private SegmentFile without(int sector) throws IOException {
     SegmentFile file = tenEntries(SECTOR, 0);
     overwrite(file, (long) sector * SECTOR, new byte[SECTOR]);
     return file;
   }
 
-  /** With the wrong length, an entry reaches into the reserved zeros, or beyond the file. */
+  /**
+   * With the wrong length, an entry extends into the preallocated zeros, or past the end of the
+   * file.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1 << 18})
-  void wrongLengthIsDamage(int reservedBytes) throws IOException {
+  void wrongEntryLengthIsReportedAsCorruption(int reservedBytes) throws IOException {
     SegmentFile file = tenEntries(300, reservedBytes);
     byte[] whole = Files.readAllBytes(file.path());
     int entryBytes = (int) (file.read().bytes() - SegmentFile.HEADER.length) / 10;
@@ -66,7 +72,7 @@ class SegmentFileTest {
   }
 
   @Test
-  void sectorThatAPowerCutLeftOutEndsTheLog() throws IOException {
+  void unwrittenSectorInOpenSegmentIsTreatedAsTornWrite() throws IOException {
     SegmentFile.Content content = without(4).read();
 
     assertThat(content.damage()).isEqualTo(SegmentFile.Damage.TORN);
@@ -82,7 +88,7 @@ class SegmentFileTest {
   }
 
   @Test
-  void sectorThatIsMissingInAFinishedFileIsDamage() throws IOException {
+  void missingSectorInClosedSegmentIsReportedAsCorruption() throws IOException {
     SegmentFile finished = without(4).renamed(10);
 
     assertThat(finished.read().damage()).isEqualTo(SegmentFile.Damage.BROKEN);

@@ -45,7 +45,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void memberThatAsksAgainGetsTheCopyThatIsBeingWritten() throws Exception {
+  void repeatedRequestReusesSnapshotInProgress() throws Exception {
     CountDownLatch copied = new CountDownLatch(1);
     ledger.holdSnapshots(copied);
     CompletableFuture<SnapshotFiles.Opened> first = snapshots.open(MEMBER);
@@ -57,7 +57,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void copyThatAMemberGaveUpMakesRoomForItsNextOne() throws Exception {
+  void abandonedSnapshotIsDeletedBeforeNextOneIsWritten() throws Exception {
     Cluster.get(snapshots.open(MEMBER));
     assertThat(folder.resolve("to-1")).exists();
 

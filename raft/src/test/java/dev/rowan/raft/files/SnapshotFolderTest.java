@@ -12,7 +12,7 @@ class SnapshotFolderTest {
   @TempDir Path path;
 
   @Test
-  void roomForTheCopyAloneIsTooLittleToWriteIt() throws Exception {
+  void writingSnapshotRequiresMoreFreeSpaceThanItsSize() throws Exception {
     SnapshotFolder folder = new SnapshotFolder(0xabc, path, 0);
     long mostOfTheDisk = Files.getFileStore(path).getUsableSpace() / 10 * 9;
 

@@ -41,7 +41,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void leaderAndReaderAreAMajorityOfThree() {
+  void leaderAndReaderFormMajorityOfThreeWithoutFurtherCalls() {
     var index = index(stable(voters(1, 2, 3)), new ReadRound.Reader(2, TERM));
 
     assertThat(index).isCompletedWithValue(COMMITTED);
@@ -50,7 +50,7 @@ class ReadRoundTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, TERM - 1, TERM + 1})
-  void readerOfAnotherTermConfirmsNothing(long term) {
+  void readerInAnotherTermDoesNotCountTowardsMajority(long term) {
     var index = index(stable(voters(1, 2, 3)), new ReadRound.Reader(2, term));
 
     question(2).complete(0L);
@@ -60,7 +60,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void learnerConfirmsNothing() {
+  void learnerDoesNotCountTowardsMajority() {
     List<Peer> peers = new ArrayList<>(voters(1, 2, 3));
     peers.add(new Peer(4, "10.0.0.4:2380", Peer.Role.LEARNER));
 
@@ -68,7 +68,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void readerCountsOnceAmongFive() {
+  void readerIsCountedOnlyOnceWithFiveVoters() {
     var index = index(stable(voters(1, 2, 3, 4, 5)), new ReadRound.Reader(2, TERM));
 
     question(2).complete(TERM);
@@ -79,7 +79,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void oldVotersConfirmTooWhileMembersChange() {
+  void membershipChangeAlsoRequiresMajorityOfOldVoters() {
     var changing = new Members(30, voters(1, 2, 4), voters(1, 2, 3), 0);
 
     var index = index(changing, new ReadRound.Reader(4, TERM));

@@ -32,10 +32,13 @@ class ClosingTest {
     return field(of, of.getClass(), name);
   }
 
-  /** Ratis' closing holds the log's lock and waits for the eviction, which waits for the lock. */
+  /**
+   * Ratis deadlocks here: closing holds the log's lock and waits for the eviction thread, which is
+   * waiting for that lock.
+   */
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void memberClosesThoughRatisEvictsEntriesMeanwhile() throws Exception {
+  void closeReturnsEvenIfRatisDeadlocksOnCacheEviction() throws Exception {
     RaftConfig.Limits smallFiles =
         new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 1_000, 5, 1 << 10);
     try (Cluster cluster = new Cluster(folder, smallFiles, null).begin(1)) {

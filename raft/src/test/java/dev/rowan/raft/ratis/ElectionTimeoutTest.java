@@ -13,7 +13,7 @@ class ElectionTimeoutTest {
       new ElectionTimeout(Duration.ofSeconds(1), max -> millis.add(max.toMillis()));
 
   @Test
-  void timelyVoteChangesNothing() {
+  void timelyVoteLeavesTimeoutUnchanged() {
     assertThat(timeout.allowFor(Duration.ofMillis(900))).isFalse();
     timeout.leaderKnown();
 
@@ -21,7 +21,7 @@ class ElectionTimeoutTest {
   }
 
   @Test
-  void lateVotesLengthenTheTimeoutUpToALimitUntilThereIsALeader() {
+  void lateVotesExtendTimeoutUpToLimitUntilLeaderIsKnown() {
     assertThat(timeout.allowFor(Duration.ofSeconds(2))).isTrue();
     assertThat(timeout.allowFor(Duration.ofSeconds(5))).isTrue();
     timeout.leaderKnown();

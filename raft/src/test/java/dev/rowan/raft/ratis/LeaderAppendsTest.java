@@ -14,12 +14,12 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower gets appends that name no previous entry. */
+/** Tests how a follower handles appends that don't specify a previous entry. */
 class LeaderAppendsTest {
   @TempDir Path folder;
 
   @Test
-  void heartbeatCommitsNoEntryThatItDoesNotName() throws Exception {
+  void heartbeatWithoutPreviousEntryDoesNotAdvanceCommitIndex() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember leader = new PlayedMember(cluster)) {
       var _ = leader.append(1, -1, leader.entry(1, 0));
@@ -29,7 +29,7 @@ class LeaderAppendsTest {
   }
 
   @Test
-  void entriesFollowOneThatTheLeaderHasDeleted() throws Exception {
+  void appendWithoutPreviousEntryIsAcceptedOnlyIfContiguous() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember leader = new PlayedMember(cluster)) {
       var _ = leader.append(1, -1, leader.entry(1, 0), leader.entry(1, 1));
@@ -42,7 +42,7 @@ class LeaderAppendsTest {
   }
 
   @Test
-  void leaderThatLacksAnAppliedEntryStopsTheMember() throws Exception {
+  void memberStopsIfLeaderIsMissingAnAppliedEntry() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember leader = new PlayedMember(cluster)) {
       var _ = leader.append(1, 1, leader.entry(1, 0), leader.entry(1, 1));
@@ -56,7 +56,7 @@ class LeaderAppendsTest {
   }
 
   @Test
-  void newFileIsOnTheDiskUnderItsNameBeforeItsEntriesCount() throws Exception {
+  void directoryIsSyncedBeforeEntriesInNewFileAreAcknowledged() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember leader = new PlayedMember(cluster);
         Syncs syncs = new Syncs()) {

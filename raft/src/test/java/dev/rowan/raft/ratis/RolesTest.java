@@ -22,15 +22,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member's vote doesn't depend on its own place among the members. */
+/** Tests that a member votes regardless of its own role in the membership. */
 final class RolesTest {
 
   @TempDir Path folder;
 
-  /** An empty role means that the member is missing in that set. */
+  /** An empty role means that the member is absent from that configuration. */
   @ParameterizedTest
   @CsvSource({"LEARNER, LEARNER", "LEARNER, VOTER", "VOTER,", ", LEARNER"})
-  void memberThatRestartsDuringAChangeVotes(Peer.@Nullable Role before, Peer.@Nullable Role after)
+  void memberRestartedDuringMembershipChangeStillVotes(Peer.@Nullable Role before, Peer.@Nullable Role after)
       throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember other = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
@@ -44,14 +44,14 @@ final class RolesTest {
 
   @ParameterizedTest
   @CsvSource({"LEARNER, LEARNER", "VOTER,"})
-  void memberWithoutAVoteOutlivesItsLeader(Peer.Role before, Peer.@Nullable Role after)
+  void nonVoterKeepsRunningWithoutLeader(Peer.Role before, Peer.@Nullable Role after)
       throws Exception {
     try (Cluster cluster = new Cluster(folder);
         PlayedMember other = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
       var _ = other.append(1, -1, changing(cluster, before, after));
       other.restartCalled();
 
-      // A vote starts Ratis' timer.
+      // Voting starts Ratis' election timer.
       var _ = other.askVote(2);
 
       assertThatThrownBy(() -> cluster.member(1).stopped().get(2, TimeUnit.SECONDS))
@@ -60,7 +60,7 @@ final class RolesTest {
   }
 
   @Test
-  void promotedLearnerStandsForElection() throws Exception {
+  void promotedLearnerCanBeElectedLeader() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.open(2, RaftConfig.Start.JOIN);
       cluster.addVoter(2);
@@ -75,7 +75,7 @@ final class RolesTest {
     }
   }
 
-  /** The first of the two entries that change the role of member 1. */
+  /** Returns the first of the two entries that change the role of member 1. */
   private static LogEntryProto changing(
       Cluster cluster, Peer.@Nullable Role before, Peer.@Nullable Role after) {
     RaftConfigurationProto old = entry(cluster, before).getConfigurationEntry();

@@ -27,14 +27,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Ci
 class VotesTest {
-  /** The members answer each other within two heartbeats, also on a busy machine. */
+  /**
+   * Heartbeats are slow enough that members respond to each other within two of them, even on a
+   * busy host.
+   */
   private static final RaftConfig.Timing SLOW_HEARTBEATS =
       new RaftConfig.Timing(Duration.ofMillis(200), Duration.ofSeconds(1), Cluster.PATIENCE);
 
   @TempDir Path folder;
 
   @Test
-  void voteIsOnTheDiskUnderItsNameBeforeItIsGiven() throws Exception {
+  void voteIsDurableBeforeItIsGranted() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember candidate = new PlayedMember(cluster);
         Syncs syncs = new Syncs()) {
@@ -45,7 +48,7 @@ class VotesTest {
   }
 
   @Test
-  void memberThatCannotStoreAVoteOnAFullDiskStopsAndStartsAgainWithItsTerm() throws Exception {
+  void fullDiskDuringVoteStopsMemberAndPreservesPreviousTerm() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(64);
         Cluster cluster = new Cluster(disk.folder()).longElections();
         PlayedMember candidate = new PlayedMember(cluster)) {
@@ -61,9 +64,12 @@ class VotesTest {
     }
   }
 
-  /** Of two members, the follower has voted for the leader, and that vote is its last. */
+  /**
+   * With two members, the follower must have voted for the leader, and that is the last vote that
+   * it cast.
+   */
   @Test
-  void candidatesOwnVoteIsOnTheDiskUnderItsNameBeforeItAsks() throws Exception {
+  void candidateSyncsOwnVoteBeforeRequestingVotes() throws Exception {
     try (Syncs syncs = new Syncs();
         Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(2)) {
       cluster.write("elected");
@@ -78,7 +84,7 @@ class VotesTest {
     }
   }
 
-  /** The index of the last sync of the file that holds a member's vote. */
+  /** Returns the position in {@code synced} of the last sync of a member's vote file. */
   private static int lastVote(List<Path> synced, Path member) {
     return IntStream.range(0, synced.size())
         .filter(i -> synced.get(i).startsWith(member) && synced.get(i).endsWith("raft-meta.new"))
@@ -86,7 +92,10 @@ class VotesTest {
         .orElseThrow();
   }
 
-  /** Three members, of which only the first was restored. None runs yet. */
+  /**
+   * Returns a cluster of three members that haven't been started yet, of which only the first was
+   * restored from a snapshot.
+   */
   private Cluster firstRestored() throws IOException {
     Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS);
     for (long id = 1; id <= 3; id++) {
@@ -97,7 +106,7 @@ class VotesTest {
   }
 
   @Test
-  void restoredMemberStopsIfTheOthersHaveBegunAnEmptyStore() throws Exception {
+  void restoredMemberStopsIfPeersInitializedEmptyStore() throws Exception {
     try (Cluster cluster = firstRestored()) {
       cluster.open(2, RaftConfig.Start.NEW);
       cluster.open(3, RaftConfig.Start.NEW);
@@ -111,7 +120,7 @@ class VotesTest {
   }
 
   @Test
-  void emptyMembersWaitForTheOneWithDataUntilItsDataIsDeleted() throws Exception {
+  void emptyMembersWaitForRestoredMemberUntilItsDataIsDeleted() throws Exception {
     try (Cluster cluster = firstRestored()) {
       cluster.open(1, RaftConfig.Start.NEW);
       RaftMember asked = cluster.open(2, RaftConfig.Start.NEW);
@@ -119,7 +128,7 @@ class VotesTest {
       cluster.open(3, RaftConfig.Start.NEW);
       cluster.close(1);
 
-      // Each stands at least once in this time.
+      // Each member starts at least one election during this time.
       await()
           .during(SLOW_HEARTBEATS.election().multipliedBy(3))
           .atMost(Cluster.PATIENCE)

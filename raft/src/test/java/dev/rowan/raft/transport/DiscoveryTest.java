@@ -22,7 +22,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who is no member yet asks members who they are. */
+/** Tests how a process that isn't a member yet queries members for their identity. */
 class DiscoveryTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(300);
@@ -30,7 +30,7 @@ class DiscoveryTest {
   @TempDir Path folder;
 
   @Test
-  void aMemberSaysWhoItIsBeforeThereIsALeader() throws Exception {
+  void memberReportsItsIdentityBeforeLeaderIsElected() throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 3; id++) {
         cluster.name(id, Ports.freeAddress());
@@ -46,7 +46,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void aMemberThatIsCutOffIsAskedOverTheSameWayOnceItIsJoined() throws Exception {
+  void discoveryFailsDuringPartitionAndSucceedsAfterItHeals() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
         Cluster cluster = new Cluster(folder)) {
@@ -65,7 +65,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void aDescriptionOfTheGreatestSizeArrivesAndALargerOneIsRejected() throws Exception {
+  void descriptionIsAcceptedUpToMaximumSizeAndRejectedAboveIt() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       ByteString greatest = ByteString.copyFrom(new byte[PeerCalls.DESCRIPTION_BYTES_MAX]);
       cluster.asked(1).description(greatest);
@@ -80,7 +80,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void aMemberThatStartsSaysSo() throws Exception {
+  void discoveryReportsThatMemberIsStillStarting() throws Exception {
     Cluster cluster = new Cluster(folder);
     cluster.name(1, Ports.freeAddress());
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
@@ -99,7 +99,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void whereNobodyIsOrNobodyAnswersIsNamed() throws Exception {
+  void errorIncludesAddressIfConnectionIsRefusedOrTimesOut() throws Exception {
     String nowhere = Cluster.text(Ports.freeAddress());
     assertThatThrownBy(() -> RaftMembers.discover(nowhere, null, LONG))
         .isInstanceOf(RaftException.NotDiscovered.class)

@@ -18,7 +18,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 
-/** What members send each other, in whatever pieces it arrives. */
+/** Fuzzes the decoding of frames between members, with the input split at arbitrary points. */
 class FrameFuzzTest extends FuzzContract {
   private static final int FRAME_BYTES_MAX = 1024;
 
@@ -36,7 +36,7 @@ class FrameFuzzTest extends FuzzContract {
     bodiesAreReadOrRejected(input);
   }
 
-  /** A frame's kind, its call's number and its body. */
+  /** A frame's kind, call number and body. */
   private record Sent(byte kind, long call, ByteString body) {
     static Sent read(ByteBuf frame) {
       return new Sent(frame.readByte(), frame.readLong(), ByteString.copyFrom(frame.nioBuffer()));
@@ -63,7 +63,7 @@ class FrameFuzzTest extends FuzzContract {
     try {
       var _ = received(Unpooled.wrappedBuffer(input), new Choices(new byte[0]));
     } catch (DecoderException | IndexOutOfBoundsException e) {
-      // The connection is closed: a frame is too long, or too short for its head.
+      // A frame is too long, or too short for its header, so the connection would be closed.
     }
   }
 
@@ -90,7 +90,10 @@ class FrameFuzzTest extends FuzzContract {
     }
   }
 
-  /** Any RuntimeException is answered to the member that called; errors would end the thread. */
+  /**
+   * A RuntimeException is acceptable because it is returned to the calling member, whereas an Error
+   * would terminate the thread.
+   */
   private static void bodiesAreReadOrRejected(byte[] input) {
     List<Runnable> readings = new ArrayList<>();
     MESSAGES.forEach(

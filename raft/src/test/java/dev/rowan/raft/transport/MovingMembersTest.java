@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members whose addresses change, or that have several. */
+/** Tests members whose address changes, or that have several addresses. */
 @Suite.Quorum
 class MovingMembersTest {
   private static final RaftConfig.Limits SHORT_LOG =
@@ -66,7 +66,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void aMemberAtAnUnlistedAddressFollowsAndLeadsAndSendsItsState() throws Exception {
+  void memberAtUnlistedAddressCanFollowLeadAndSendSnapshots() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, tls()).begin(3)) {
       restart(cluster, 3, new Listener(Ports.freeAddress(), true));
       allServe(cluster, "follows");
@@ -87,7 +87,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void membersChangeToTlsAndBackOneAfterTheOther() throws Exception {
+  void clusterStaysAvailableDuringRollingChangeToTlsAndBack() throws Exception {
     try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls())) {
       for (long id = 1; id <= 3; id++) {
         cluster.name(id, cluster.listen(id));
@@ -111,7 +111,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void aPlainListenerRejectsMembersOnceAllNeedTls() throws Exception {
+  void plaintextListenerRejectsPeersOnceAllMembersRequireTls() throws Exception {
     InetSocketAddress plain = Ports.freeAddress();
     try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls());
         Cluster other = new Cluster(folder);
@@ -138,7 +138,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void aMemberWithoutACertificateNeverDialsASecureAddressInPlainText() throws Exception {
+  void memberWithoutCertificateDoesNotFallBackToPlaintext() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder);
         PeerThreads threads = PeerThreads.open();
         PeerLinks links =
@@ -153,7 +153,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void aCallerWhoseCertificateIsNotCheckedDoesNotStandInForAMember() throws Exception {
+  void callBackConnectionIsRefusedIfCertificateIsNotVerified() throws Exception {
     record Unchecked(SslContext server, SslContext client) implements PeerTls {
       @Override
       public boolean checksCallers() {
@@ -212,7 +212,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void everyMemberCountsFailuresToOneThatIsDown() throws Exception {
+  void everyMemberCountsSendFailuresToStoppedPeer() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long down = cluster.aFollower();
       Map<Long, Long> before = new HashMap<>();

@@ -61,7 +61,7 @@ class PeerTlsTest {
   }
 
   @Test
-  void membersTalkOverTlsAndStrangersAreRejected() throws Exception {
+  void membersConnectOverTlsAndUntrustedCallersAreRejected() throws Exception {
     X509Bundle ours = authority();
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");
@@ -81,7 +81,7 @@ class PeerTlsTest {
   }
 
   @Test
-  void membersCallEachOtherAndAreDiscoveredOverTls() throws Exception {
+  void callsAndDiscoveryWorkOverTls() throws Exception {
     X509Bundle ours = authority();
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");
@@ -101,7 +101,7 @@ class PeerTlsTest {
   }
 
   @Test
-  void aMemberWhoseCertificateNamesAnotherHostIsNotTalkedTo() throws Exception {
+  void connectionFailsIfPeerCertificateIsForAnotherHost() throws Exception {
     X509Bundle ours = authority();
     PeerTls elsewhere = tls("elsewhere", ours, ours, "127.0.0.9");
     try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, elsewhere).begin(1);

@@ -23,26 +23,30 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the {@link Credentials} of a call into its context, and rejects the call if its {@link
- * CallRule} does. Every server of etcd's services must use it, on the port and within the process.
- * Safe for any thread. While auth is off, most calls cost one field read, and the others a look at
- * their metadata.
+ * Adds the {@link Credentials} of a call to its context, and rejects the call if its {@link
+ * CallRule} doesn't allow it. Every server of etcd's services must use this interceptor, whether it
+ * listens on a port or runs in-process. Thread-safe. While auth is disabled, most calls cost only
+ * one field read, and the rest cost a metadata lookup.
  *
- * <p>Over a shared log, this instance may learn half a second late what others wrote. It catches up
- * before it rejects a call, and before it allows one that nothing checks again. A member without a
- * majority can't catch up: it decides about maintenance calls by its own copy.
+ * <p>With a shared log, this instance may see the writes of other instances half a second late. It
+ * therefore catches up before it rejects a call, and before it allows a call that isn't checked
+ * again later. A member without a majority can't catch up, so it authorizes maintenance calls based
+ * on its local copy of the store.
  */
 public final class AuthInterceptor {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** The token's header in requests to the JSON gateway. */
+  /** The header that carries the token in requests to the JSON gateway. */
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final String BEARER = "Bearer ";
 
-  /** Marks calls of a gateway, whose certificate doesn't identify its clients. */
+  /**
+   * The header that marks calls from a gateway, whose certificate doesn't identify its clients
+   * (A-12).
+   */
   private static final Metadata.Key<String> GATEWAY =
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -52,10 +56,10 @@ public final class AuthInterceptor {
   private final boolean certificatesNameUsers;
 
   /**
-   * Makes the interceptor.
+   * Creates the interceptor.
    *
-   * @param survivor null without a quorum
-   * @param certificatesNameUsers {@code --client-cert-auth}
+   * @param survivor null unless this instance is a member of a quorum
+   * @param certificatesNameUsers whether {@code --client-cert-auth} is set
    */
   public AuthInterceptor(
       Store store, @Nullable SurvivorGate survivor, boolean certificatesNameUsers) {
@@ -65,7 +69,7 @@ public final class AuthInterceptor {
     this.certificatesNameUsers = certificatesNameUsers;
   }
 
-  /** The same service, with each of its calls checked first. */
+  /** Wraps a service so that each of its calls is authorized first. */
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
     var guarded = ServerServiceDefinition.builder(service.getServiceDescriptor());
     service.getMethods().forEach(method -> guarded.addMethod(guard(method)));
@@ -85,13 +89,16 @@ public final class AuthInterceptor {
     });
   }
 
-  /** Whether a call ends soon. A long one may need its credentials after auth is switched on. */
+  /**
+   * Returns whether calls of a method are short-lived. A long-lived call may need its credentials
+   * later, if auth is enabled while it is running.
+   */
   private static boolean brief(MethodDescriptor<?, ?> method) {
     return method.getType() == MethodType.UNARY
         && String.valueOf(method.getServiceName()).startsWith("etcdserverpb.");
   }
 
-  /** A call that is not handed to its service yet. */
+  /** A call that hasn't been passed to its service yet. */
   private final class IncomingCall<Q, R> {
     private final CallRule rule;
     private final Credentials credentials;
@@ -128,7 +135,8 @@ public final class AuthInterceptor {
         store.whenCurrent(read);
         return;
       }
-      // etcdctl gives the other calls only 5 s, and they promise no acknowledged write.
+      // Calls other than Snapshot wait less, because etcdctl allows them only 5 s and they don't
+      // promise to reflect acknowledged writes.
       boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
       survivor.whenCurrentOrAlone(snapshot ? SurvivorGate.SNAPSHOT_ELECTIONS : 1, read);
     }
@@ -164,7 +172,7 @@ public final class AuthInterceptor {
     }
   }
 
-  /** A call of Alarm, whose rule depends on the request. */
+  /** Authorizes an Alarm call, whose rule depends on the action in the request. */
   private final class AlarmCall<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private final Credentials credentials;

@@ -10,24 +10,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that begins once this instance has read what other instances wrote before it. Events that
- * arrive earlier are kept, and delivered in their order when it begins.
+ * A call whose start is deferred until this instance has read the earlier writes of other
+ * instances. Events that arrive before then are buffered, and delivered in order when the call
+ * starts.
  *
- * <p>The events and the beginning come on different threads, each of which may hold locks that the
- * other needs. So nothing is delivered while this class holds its lock.
+ * <p>Events are delivered and the call is started on different threads, each of which may hold
+ * locks that the other needs. This class therefore never delivers an event while holding its own
+ * lock.
  */
 final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
   private List<Consumer<ServerCall.Listener<Q>>> kept = new ArrayList<>();
 
-  /** Set once all kept events are delivered. Later events go to it directly. */
+  /**
+   * The call's listener, which is set once all buffered events have been delivered. Later events go
+   * to it directly.
+   */
   private ServerCall.@Nullable Listener<Q> begun;
 
   AwaitedCall() {}
 
   /**
-   * Makes a call wait until this instance is current.
+   * Defers a call until this instance has caught up.
    *
-   * @param beginning begins the call and returns its listener
+   * @param beginning starts the call and returns its listener
    */
   static <Q> ServerCall.Listener<Q> start(
       Consumer<LinearizableRead> gate,
@@ -45,7 +50,9 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
     return awaited;
   }
 
-  /** Begins the call and delivers the kept events, with those that arrive in the meantime. */
+  /**
+   * Starts the call and delivers the buffered events, including those that arrive in the meantime.
+   */
   void begin(Supplier<ServerCall.Listener<Q>> beginning) {
     ServerCall.Listener<Q> listener = beginning.get();
     List<Consumer<ServerCall.Listener<Q>>> events = takeKept(listener);
@@ -55,7 +62,10 @@ final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
     }
   }
 
-  /** Takes the kept events. If there are none, later events go to the listener directly. */
+  /**
+   * Removes and returns the buffered events. If there are none, later events go directly to the
+   * listener.
+   */
   private synchronized List<Consumer<ServerCall.Listener<Q>>> takeKept(
       ServerCall.Listener<Q> listener) {
     List<Consumer<ServerCall.Listener<Q>>> events = kept;
