@@ -13,10 +13,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** The command line of {@code rowan backup}, and the flags of all commands that read an archive. */
+/**
+ * Parses the command line of {@code rowan backup}, and the flags shared by all commands that read
+ * an archive.
+ */
 final class ArchiveOptions {
 
-  /** The server's flags that say how to reach and decrypt an archive. */
+  /** The server flags that specify how to access and decrypt an archive. */
   private static final Set<Flag> ACCESS =
       Set.of(
           Flag.BACKUP_KEY_FILE,
@@ -30,12 +33,12 @@ final class ArchiveOptions {
              rowan backup verify [URL] [flags]
 
       Reads the archive that a server writes with --backup-url: s3://bucket/prefix or file:///directory.
-      Without URL, ETCD_BACKUP_URL counts.
+      URL defaults to ETCD_BACKUP_URL.
 
         list
             Shows the times and revisions that rowan restore --at can restore.
         verify
-            Downloads each generation into the temporary directory, and checks all its objects. Ends
+            Downloads each generation into the temporary directory, and checks all its objects. Exits
             with status 1 if one is missing or damaged.
       """;
 
@@ -67,14 +70,15 @@ final class ArchiveOptions {
 
   static ArchiveConfig archive(FlagValue url, Arguments given, Map<String, String> env)
       throws UsageException {
-    // The variables of a server over S3 must not keep a command from reading a directory.
+    // The S3 environment variables of a server that backs up to S3 must not prevent a command from
+    // reading a local directory.
     boolean folder = url.text().startsWith("file:");
     Map<String, String> variables = new HashMap<>(env);
     variables.keySet().removeIf(name -> folder && name.contains("_BACKUP_S3_"));
     return BackupOptions.archive(url, Flags.each(ACCESS, given, variables));
   }
 
-  /** Rejects the flags of an archive for another source. */
+  /** Rejects the flags for accessing an archive. Called when the source is not an archive. */
   static void rejectAccess(Arguments given, String needs) throws UsageException {
     for (Flag flag : ACCESS) {
       if (given.flags().containsKey(flag.key())) {

@@ -18,7 +18,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 
-/** {@code rowan bump}. The server's flags, variables and defaults locate the store. */
+/**
+ * Implements {@code rowan bump}. The store is located using the same flags, environment variables
+ * and defaults as the server.
+ */
 record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invocation.Job {
   static final String HELP =
       """
@@ -28,11 +31,14 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
       Keys, values, leases and the history stay as they are. Clients that remember an earlier
       revision, such as kube-apiserver, get a compaction error and read everything again.
 
-      Run it after you have put back a copy of the store: a file, a dump, or a snapshot of a volume
-      or a machine. If you put back the same copy again, add another 1000000000 to --by.
+      Run it after you have restored a copy of the store: a file, a dump, or a snapshot of a volume
+      or a machine. If you restore the same copy again, add another 1000000000 to --by.
       """;
 
-  /** The amount that etcd's documentation recommends: a week of 1,500 writes a second. */
+  /**
+   * The amount that etcd's documentation recommends, which covers a week at 1,500 writes per
+   * second.
+   */
   private static final long DEFAULT_AMOUNT = 1_000_000_000;
 
   private static final Set<Flag> TARGET =
@@ -46,7 +52,7 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
     long amount =
         by == null ? DEFAULT_AMOUNT : new FlagValue(FlagType.WHOLE, by.text(), by.label()).number();
     if (amount == 0) {
-      throw new UsageException("--by must be above 0");
+      throw new UsageException("--by must be greater than 0");
     }
     return new BumpCommand(
         endpoint, LastServed.file(endpoint, Options.stateDir(target, endpoint)), amount);
@@ -56,11 +62,11 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
   public String run(ProgressBar progress) throws CommandException {
     if (StoppedStore.isMember(endpoint)) {
       throw new CommandException(
-          endpoint + " belongs to a quorum's member: use rowan restore with --bump-revision");
+          endpoint + " belongs to a quorum member: use rowan restore with --bump-revision");
     }
     try {
       RevisionSkip skip = LastServed.bump(endpoint, record, amount);
-      return "raised the revision of %s from %d to %d, and compacted it there\n"
+      return "raised the revision of %s from %d to %d, and compacted it at that revision\n"
           .formatted(endpoint, skip.from(), skip.to());
     } catch (LogException | IllegalArgumentException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);

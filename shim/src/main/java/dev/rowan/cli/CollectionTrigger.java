@@ -11,38 +11,44 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Starts a collection each time the heap's old generation has grown by a third. Each update makes
- * garbage there: the value that it replaces. By itself, the JVM collects it when the heap is full,
- * and on a busy machine the heap has grown to several times its usual size by then. Runs on a
- * thread of its own.
+ * Triggers a garbage collection whenever the heap's old generation has grown by a third. Each
+ * update leaves garbage there, namely the value that it replaces. Left to itself, the JVM collects
+ * this garbage only when the heap is full, and on a busy host the heap has grown to several times
+ * its usual size by then. Runs on its own thread.
  */
 public final class CollectionTrigger {
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
-  /** The period while the old generation changes. A busy server fills it within seconds. */
+  /**
+   * The check interval while the old generation's usage is changing. It is short because a busy
+   * server fills the old generation within seconds.
+   */
   private static final Duration BUSY_PERIOD = Duration.ofMillis(500);
 
-  /** Bytes of growth that don't matter. */
+  /** The growth, in bytes, up to which no collection is triggered. */
   static final long GROWTH_MIN = 16L << 20;
 
   private final LongSupplier usedBytes;
   private final Runnable collect;
 
-  /** The least that was in use since a collection was last started. */
+  /** The lowest usage observed since the last collection was triggered. */
   private long leastBytes = Long.MAX_VALUE;
 
   private long lastBytes;
 
   /**
-   * @param usedBytes of the old generation
-   * @param collect collects
+   * @param usedBytes supplies the current usage of the old generation
+   * @param collect triggers a garbage collection
    */
   CollectionTrigger(LongSupplier usedBytes, Runnable collect) {
     this.usedBytes = usedBytes;
     this.collect = collect;
   }
 
-  /** Checks the heap periodically, if the JVM has the flags of either profile. */
+  /**
+   * Starts checking the heap periodically, if the JVM runs with the flags of one of the two memory
+   * profiles.
+   */
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if ((pool.getName().equals("G1 Old Gen") && collectsConcurrently())
@@ -58,8 +64,8 @@ public final class CollectionTrigger {
   }
 
   /**
-   * Whether a collection that is asked for runs next to the other threads. The one that asks waits
-   * for its end.
+   * Returns whether an explicitly requested collection runs concurrently with the other threads.
+   * The requesting thread still waits for it to finish.
    */
   private static boolean collectsConcurrently() {
     return Boolean.parseBoolean(
@@ -72,7 +78,7 @@ public final class CollectionTrigger {
     var _ = thread.schedule(() -> repeat(thread, check()), after.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Returns the time until the next check. */
+  /** Triggers a collection if one is needed, and returns the time until the next check. */
   Duration check() {
     long used = usedBytes.getAsLong();
     boolean changed = used != lastBytes;

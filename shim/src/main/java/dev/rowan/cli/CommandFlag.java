@@ -25,28 +25,31 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The flags of the commands, in the order of their help. {@link KineOptions} has those of kine. */
+/**
+ * The flags of the subcommands, in the order in which the help lists them. kine's flags are in
+ * {@link KineOptions}.
+ */
 enum CommandFlag {
   FROM("from <SOURCE>", "What to import.", IMPORT),
   WRITE("write", "Write the keys.", UNDELETE),
-  AT("at <time>", "Take the state of this moment.", SHOW, UNDELETE, RESTORE, EXPORT, COPY),
+  AT("at <time>", "Use the state at this point in time.", SHOW, UNDELETE, RESTORE, EXPORT, COPY),
   SINCE(
       "since <time>",
-      "Only deletions or changes after this moment. Default: all that are known.",
+      "Only deletions or changes after this point in time. Default: all that are known.",
       HISTORY,
       DELETED,
       UNDELETE),
-  UNTIL("until <time>", "Only deletions or changes up to this moment.", HISTORY, DELETED),
+  UNTIL("until <time>", "Only deletions or changes up to this point in time.", HISTORY, DELETED),
   OUTPUT("output <format>, -o", "One of the formats above.", Of.READERS),
-  IS_PREFIX("prefix", "KEY is a prefix, also without a slash at its end.", UNDELETE),
-  OVERWRITE("overwrite", "Also replace keys that have another value now.", UNDELETE),
+  IS_PREFIX("prefix", "Treat KEY as a prefix, even if it doesn't end with a slash.", UNDELETE),
+  OVERWRITE("overwrite", "Also overwrite keys that currently have a different value.", UNDELETE),
   WITHOUT_LEASE(
       "without-lease",
-      "Also put back keys whose lease has ended. They then never expire.",
+      "Also restore keys whose lease no longer exists. These keys then never expire.",
       UNDELETE),
   SHOW_SECRETS(
       "show-secrets",
-      "Show the values of Secrets. The server logs who asked for them.",
+      "Show the values of Secrets. The server logs who requested them.",
       Of.READERS),
   NAMESPACE(
       "namespace <text>, -n",
@@ -54,44 +57,49 @@ enum CommandFlag {
       Of.NAMED_KEYS),
   ETCD_PREFIX(
       "etcd-prefix <text>",
-      "The flag of that name of kube-apiserver. Default: /registry.",
+      "The value of kube-apiserver's --etcd-prefix. Default: /registry.",
       Of.NAMED_KEYS),
-  PORT("port <number>", "The local port, for example for ssh -L. Default: a free one.", CONSOLE),
+  PORT("port <number>", "The local port, for example for ssh -L. Default: any free port.", CONSOLE),
   PREFIX(
-      "prefix <text>", "Import only keys that begin with this text. For a running etcd.", IMPORT),
+      "prefix <text>", "Import only keys with this prefix. Applies only to a running etcd.", IMPORT),
   CHECK("check", "Only show the lag, and check whether a switch would work.", SWITCH),
   OBSERVE(
       "observe <duration>",
-      "How long to look for clients that write to the source directly. Default: 30s; 0s for not at all.",
+      "How long to watch for clients that write directly to the source. Default: 30s; 0s "
+          + "skips this.",
       SWITCH),
-  STATUS("status", "Show who owns the store, and the copy's lag. Asks the source nothing.", SWITCH),
-  FORCE("force", "Take over from a source that is permanently lost. Also ends a freeze.", SWITCH),
+  STATUS("status", "Show who owns the store, and the mirror's lag. Does not contact the source.", SWITCH),
+  FORCE("force", "Take over from a source that is permanently lost. Also lifts a freeze.", SWITCH),
   ASSUME_STOPPED(
       "assume-stopped",
-      "With --force: you have made sure that the members which give no answer are stopped.",
+      "With --force: confirm that the members that don't respond are stopped.",
       SWITCH),
   ACCEPT_INCOMPLETE(
       "accept-incomplete",
-      "With --force: take over during a new copy, and lose the writes that the copy lacks.",
+      "With --force: take over while the source is being recopied, losing writes not yet "
+          + "copied.",
       SWITCH),
-  FREEZE("freeze", "Stop the owner's writes, to restore its snapshot into a new etcd.", SWITCH),
-  FOLLOW(Flag.FOLLOW, "Let the frozen store follow that etcd, which then owns it.", SWITCH),
+  FREEZE("freeze", "Stop the owner from accepting writes, so that its snapshot can be restored into a new "
+      + "etcd.", SWITCH),
+  FOLLOW(Flag.FOLLOW, "Make the frozen store follow this etcd, which then becomes the owner.", SWITCH),
   ENDPOINTS(
       "endpoints <URL,...>",
-      "URLs of the store's servers, of which one has to answer. Default: http://127.0.0.1:2379.",
+      "URLs of the store's servers. At least one must respond. Default: "
+          + "http://127.0.0.1:2379.",
       Of.CLIENTS),
   CACERT(
       "cacert <path>",
-      "CA certificates that verify the running etcd or Rowan. Default: Java's.",
+      "CA certificates for verifying the running etcd or Rowan. Default: Java's trust "
+          + "store.",
       Of.CONNECTIONS),
-  CERT("cert <path>", "Client certificate for it.", Of.CONNECTIONS),
-  KEY("key <path>", "Key of the client certificate.", Of.CONNECTIONS),
-  USER("user <name:password>", "User of the running etcd or Rowan.", Of.CONNECTIONS),
-  PASSWORD("password <text>", "Password, if --user has none.", Of.CLIENTS),
+  CERT("cert <path>", "Client certificate for connecting to the running etcd or Rowan.", Of.CONNECTIONS),
+  KEY("key <path>", "Private key of the client certificate.", Of.CONNECTIONS),
+  USER("user <name:password>", "User for logging in to the running etcd or Rowan.", Of.CONNECTIONS),
+  PASSWORD("password <text>", "Password, if --user doesn't include one.", Of.CLIENTS),
   ENDPOINT(
       Flag.ENDPOINT, "URL of the database, as for the server. Replaces --data-dir.", Of.DATABASES),
   DATA_DIR(
-      Flag.DATA_DIR, "Directory of the SQLite database. Stop a server that uses it.", Of.DATABASES),
+      Flag.DATA_DIR, "Directory of the SQLite database. Stop any server that uses it first.", Of.DATABASES),
   NAME(Flag.NAME, "Name of the member. Default: default.", Of.TRANSFERS),
   INITIAL_CLUSTER(
       Flag.INITIAL_CLUSTER, "All members of the new quorum, as for the server.", RESTORE),
@@ -105,7 +113,7 @@ enum CommandFlag {
       RESTORE),
   WAL_DIR(
       "wal-dir <path>",
-      "Log of the stopped etcd, if it was started with --wal-dir.",
+      "Write-ahead log of the stopped etcd, if it was started with --wal-dir.",
       RESTORE,
       IMPORT),
   BY("by <number>", "Raise the revision by this number. The default is 1000000000.", BUMP),
@@ -114,7 +122,7 @@ enum CommandFlag {
       "bump-revision <number>",
       "Raise the revision by this number, beyond what clients have seen. Needs --mark-compacted.",
       RESTORE),
-  MARK_COMPACTED("mark-compacted", "Compact the store at its newest revision.", RESTORE),
+  MARK_COMPACTED("mark-compacted", "Compact the store at its latest revision.", RESTORE),
   SKIP_HASH_CHECK(
       "skip-hash-check",
       "Restore a file without a checksum, such as a copy of etcd's member/snap/db.",
@@ -124,14 +132,14 @@ enum CommandFlag {
       "The archive to read: s3://bucket/prefix or file:///directory.",
       BACKUP,
       EXPORT),
-  BACKUP_KEY_FILE(Flag.BACKUP_KEY_FILE, "Keys of an encrypted archive.", Of.ARCHIVES),
+  BACKUP_KEY_FILE(Flag.BACKUP_KEY_FILE, "File with the keys of an encrypted archive.", Of.ARCHIVES),
   BACKUP_S3_ENDPOINT(Flag.BACKUP_S3_ENDPOINT, "The archive's S3 server.", Of.ARCHIVES),
   BACKUP_S3_CA_FILE(Flag.BACKUP_S3_CA_FILE, "CA certificates of that server.", Of.ARCHIVES),
   BACKUP_S3_PATH_STYLE(
-      Flag.BACKUP_S3_PATH_STYLE, "Name the bucket in the URL's path.", Of.ARCHIVES),
+      Flag.BACKUP_S3_PATH_STYLE, "Put the bucket name in the URL's path.", Of.ARCHIVES),
   HELP("help", "Print this help and exit.", Subcommand.values());
 
-  /** Commands that share flags. */
+  /** Groups of commands that share flags. */
   private static final class Of {
     private static final Subcommand[] READERS = {HISTORY, SHOW, DELETED};
     private static final Subcommand[] NAMED_KEYS = {HISTORY, SHOW, DELETED, UNDELETE};
@@ -146,12 +154,12 @@ enum CommandFlag {
     private static final Subcommand[] ARCHIVES = {BACKUP, RESTORE, EXPORT};
   }
 
-  /** The name without dashes. */
+  /** The flag's name, without the leading dashes. */
   final String key;
 
   final FlagType type;
 
-  /** The name, its value and its short form, as in the help. */
+  /** The flag's name, value placeholder and short form, as shown in the help. */
   final String usage;
 
   final String help;
@@ -161,7 +169,7 @@ enum CommandFlag {
     this(usage, usage.contains("<") ? FlagType.ANY : FlagType.BOOL, help, commands);
   }
 
-  /** One of the server's flags. */
+  /** Creates a command flag from one of the server's flags. */
   CommandFlag(Flag flag, String help, Subcommand... commands) {
     this(Help.usage(flag), flag.type, help, commands);
   }

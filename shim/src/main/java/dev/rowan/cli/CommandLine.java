@@ -16,7 +16,10 @@ public final class CommandLine {
   private static final String ETCD = "etcd";
   private static final String HELP = "help";
 
-  /** Two swapped letters are two mistakes. */
+  /**
+   * The maximum edit distance at which a command is suggested. Swapping two letters counts as two
+   * edits.
+   */
   private static final int MISTAKES_MAX = 2;
 
   private CommandLine() {}
@@ -24,7 +27,7 @@ public final class CommandLine {
   /**
    * Parses the command line.
    *
-   * @param terminal whether standard error is a terminal, which sets the default log format
+   * @param terminal whether standard error is a terminal, which determines the default log format
    */
   public static Invocation parse(List<String> args, Map<String, String> env, boolean terminal)
       throws UsageException {
@@ -38,7 +41,8 @@ public final class CommandLine {
       return help(rest, env);
     }
     if (first.equals(ETCD)) {
-      // Scripts search the help of etcd for a flag.
+      // The full list of flags is printed here, because scripts search etcd's help for specific
+      // flags.
       Invocation server = server(rest, env, terminal);
       return server instanceof Invocation.Print(String text) && text.equals(Help.overview())
           ? new Invocation.Print(Help.flags())
@@ -85,9 +89,7 @@ public final class CommandLine {
     return server;
   }
 
-  /**
-   * @param connection options that are added to the database's URL if it doesn't have them
-   */
+  /** @param connection options to add to the database URL, unless it already contains them */
   static Invocation server(Flags flags, Map<String, String> connection, boolean terminal)
       throws UsageException {
     if (flags.get(Flag.HELP).bool()) {
@@ -100,15 +102,16 @@ public final class CommandLine {
   }
 
   /**
-   * The first argument, which may name a command. The images of etcd and kine are started with the
-   * program's path too, such as {@code /usr/local/bin/etcd --name a}.
+   * Returns the first argument, which may name a command. A path to etcd or kine is reduced to its
+   * file name, because their container images are also started with the binary's path, as in {@code
+   * /usr/local/bin/etcd --name a}.
    */
   private static String firstWord(List<String> args) {
     String first = args.isEmpty() ? "" : args.getFirst();
     return first.matches("/.*/(etcd|kine)") ? first.substring(first.lastIndexOf('/') + 1) : first;
   }
 
-  /** Says where the help for these arguments is. */
+  /** Returns a hint that tells the user which help command covers these arguments. */
   static String helpHint(List<String> args) {
     String first = firstWord(args);
     if (Subcommand.named(first) != null) {

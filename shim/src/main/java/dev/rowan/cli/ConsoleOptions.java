@@ -5,7 +5,7 @@ import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;
 import java.util.Map;
 
-/** The command line of {@code rowan console}. */
+/** Parses the command line of {@code rowan console}. */
 final class ConsoleOptions {
   private static final int PORT_MAX = 65_535;
 
@@ -13,7 +13,7 @@ final class ConsoleOptions {
       """
       Usage: rowan console [flags]
       Serves the console of a running server on 127.0.0.1, until you stop it. The address that it prints
-      opens once, in one browser. The console only reads, and the browser needs no certificate.
+      can be opened once, in one browser. The console is read-only, and the browser needs no certificate.
       """;
 
   private ConsoleOptions() {}
@@ -25,7 +25,7 @@ final class ConsoleOptions {
     if (port != null
         && !(port.text().matches("[0-9]{1,5}") && Integer.parseInt(port.text()) <= PORT_MAX)) {
       throw port.error(
-          ": " + UsageException.quoted(port.text()) + " is not a number up to " + PORT_MAX);
+          ": " + UsageException.quoted(port.text()) + " is not a number between 0 and " + PORT_MAX);
     }
     return new Invocation.ServeConsole(
         RemoteOptions.servers(given, env), port == null ? 0 : Integer.parseInt(port.text()));

@@ -3,7 +3,7 @@ package dev.rowan.cli;
 import dev.rowan.server.config.Flag;
 import java.util.List;
 
-/** Makes the texts of {@code rowan help}. */
+/** Builds the output of {@code rowan help}. */
 final class Help {
   private static final String USAGE =
       """
@@ -16,7 +16,7 @@ final class Help {
 
   private Help() {}
 
-  /** Fits a screen. */
+  /** Returns the short overview, which fits on one screen. */
   static String overview() {
     var text = new StringBuilder(USAGE).append('\n');
     for (Subcommand command : Subcommand.values()) {
@@ -31,11 +31,12 @@ final class Help {
         .toString();
   }
 
-  /** The commands, and all flags of the server. */
+  /** Returns the full help, which lists the commands and all server flags. */
   static String flags() {
     var text = new StringBuilder(USAGE);
     text.append(
-        "Each flag can also be set as a variable: --data-dir as ETCD_DATA_DIR.\n\nCommands:\n");
+        "Each flag can also be set as an environment variable: --data-dir as "
+            + "ETCD_DATA_DIR.\n\nCommands:\n");
     for (Subcommand command : Subcommand.values()) {
       text.append(
           "  %s\n      %s\n".formatted((command + " " + command.usage).strip(), command.summary));
@@ -70,23 +71,26 @@ final class Help {
       text.append(
           """
 
-          Times are like "2026-12-18 03:10" in the local zone, 2026-12-18T03:10:00Z, yesterday, "2h ago",
-          2h, or a revision.
+          A time can be given as "2026-12-18 03:10" in the local time zone, 2026-12-18T03:10:00Z,
+          yesterday, "2h ago", 2h, or a revision.
           """);
     }
     if (flags.contains(CommandFlag.ENDPOINTS)) {
       text.append(
-          "\netcdctl's variables count too, such as ETCDCTL_ENDPOINTS. ETCDCTL_USER keeps --user off\nthe command line.\n");
+          "\netcdctl's environment variables also apply, such as ETCDCTL_ENDPOINTS. "
+              + "ETCDCTL_USER keeps\n--user off the command line.\n");
     }
     if (flags.contains(CommandFlag.NAME)) {
       text.append(
-          "\nWithout flags for the store, the server's variables count (ETCD_DATA_DIR).\nThe default directory is ${name}.rowan.\n");
+          "\nIf no flag specifies the store, the server's environment variables apply "
+              + "(ETCD_DATA_DIR).\nThe default directory is ${name}.rowan.\n");
     } else if (flags.contains(CommandFlag.DATA_DIR)) {
       text.append(
           "With --endpoint or --data-dir instead, Rowan reads a database without a server.\n");
     }
     if (flags.contains(CommandFlag.BACKUP_KEY_FILE)) {
-      text.append("\nThe server's variables for the archive's keys and S3 server count too.\n");
+      text.append("\nThe server's environment variables for the archive's keys and S3 server also "
+          + "apply.\n");
     }
     return text.toString();
   }

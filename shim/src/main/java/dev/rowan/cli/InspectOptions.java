@@ -17,51 +17,56 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The command lines of {@code rowan history}, {@code rowan show} and {@code rowan deleted}. */
+/**
+ * Parses the command lines of {@code rowan history}, {@code rowan show} and {@code rowan deleted}.
+ */
 final class InspectOptions {
 
-  /** The server's flags that locate a store which no server uses. */
+  /**
+   * The server flags that locate a database, for reading it directly instead of through a server.
+   */
   private static final Set<Flag> DATABASE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
   static final String HISTORY_HELP =
       """
       Usage: rowan history KEY [flags]
 
-      Prints the changes of a key, newest first: their times, revisions, and what was different. KEY
-      may name an object as for kubectl, such as deploy/web -n shop. If it ends with a slash, Rowan
+      Prints the changes of a key, newest first: their times, revisions, and what changed. KEY
+      may name an object as in kubectl, such as deploy/web -n shop. If it ends with a slash, Rowan
       shows all keys with that prefix.
 
-      Formats: text (the default), yaml with whole values, and json with a line for each change.
+      Formats: text (the default), yaml with complete values, and json with one line per change.
       """;
 
   static final String SHOW_HELP =
       """
       Usage: rowan show KEY --at TIME [flags]
 
-      Prints a key as it was. KEY may name an object as for kubectl, such as deploy/web -n shop. If
-      it ends with a slash, Rowan shows all keys with that prefix. Without a KEY, it shows all objects
-      of Kubernetes.
+      Prints a key as it was at a point in time. KEY may name an object as in kubectl, such as
+      deploy/web -n shop. If it ends with a slash, Rowan shows all keys with that prefix. Without a
+      KEY, it shows all Kubernetes objects.
 
       Formats: yaml (the default; other values stay as they are), json, and manifest for kubectl apply.
-      Without --at, it shows the present.
+      Without --at, it shows the current state.
       """;
 
   static final String DELETED_HELP =
       """
       Usage: rowan deleted [PREFIX] --since TIME [flags]
 
-      Lists the keys that were deleted, newest first. PREFIX may be one of Kubernetes, such as
-      deployments/default/. Without a PREFIX, Rowan lists all objects of Kubernetes. This brings a
-      deleted namespace back:
+      Lists the keys that were deleted, newest first. PREFIX may be a Kubernetes path, such as
+      deployments/default/. Without a PREFIX, Rowan lists all deleted Kubernetes objects. To restore a
+      deleted namespace:
 
         rowan deleted --namespace shop --since 2h --output manifest --show-secrets > shop.yaml
         kubectl apply --server-side -f shop.yaml
 
-      The file has what existed when the deletion began. Read the summary before you apply it: it names
-      what is left out, and the commands to run next.
+      The file contains the objects that existed when the deletion started. Read the summary before
+      you apply the file: it lists the objects that were left out, and the commands to run next.
 
       Formats: text (the default), yaml, json, manifest and ownership. manifest prints the objects that
-      nobody has created again. ownership prints those that are back, with owners and field managers.
+      have not been recreated. ownership prints the recreated ones, with their former owners and field
+      managers.
       """;
 
   private InspectOptions() {}
@@ -99,10 +104,10 @@ final class InspectOptions {
         output(given, Output.TEXT, Set.of(Output.values())));
   }
 
-  /** Rejects arguments after the name of a key. */
+  /** Rejects any arguments that follow the key. */
   static void checkName(Subcommand command, Arguments given) throws UsageException {
 
-    // As for kubectl, a space may separate a resource from a name.
+    // As in kubectl, the resource and the name may be separated by a space.
     boolean two =
         given.others().size() > 1
             && given.others().stream().limit(2).noneMatch(word -> word.contains("/"));
@@ -149,7 +154,7 @@ final class InspectOptions {
     FlagValue endpoint = given.flags().get(Flag.ENDPOINT.key());
     if (endpoint != null && endpoint.text().matches("https?://.*")) {
       throw new UsageException(
-          command + ": --endpoint names a database. For a running server, use --endpoints");
+          command + ": --endpoint specifies a database. For a running server, use --endpoints");
     }
     return new Store.InDatabase(Options.endpoint(Flags.some(DATABASE, given, env)));
   }

@@ -23,15 +23,15 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a command line asks Rowan to do. */
+/** The action that a command line requests. */
 public sealed interface Invocation {
-  /** Work that ends with a text for the user. */
+  /** A task that runs to completion and produces output for the user. */
   non-sealed interface Job extends Invocation {
-    /** Does the work, and returns the text. */
+    /** Runs the task, and returns the output to print. */
     String run(ProgressBar progress) throws CommandException;
   }
 
-  /** Print a text and exit. */
+  /** Prints the text and exits. */
   record Print(String text) implements Job {
     @Override
     public String run(ProgressBar progress) {
@@ -39,7 +39,10 @@ public sealed interface Invocation {
     }
   }
 
-  /** Restore a snapshot and exit. With a member, create a member of a new quorum. */
+  /**
+   * Restores a snapshot and exits. If {@code member} is set, the restore creates a member of a new
+   * quorum.
+   */
   record RestoreJob(RestoreSource from, Endpoint endpoint, @Nullable SeededMember member)
       implements Job {
     @Override
@@ -52,7 +55,10 @@ public sealed interface Invocation {
     }
   }
 
-  /** Copy a store into another database and exit. With a moment, copy it as it was then. */
+  /**
+   * Copies a store into another database and exits. If {@code at} is set, the store is copied as of
+   * that point in time.
+   */
   record CopyJob(Endpoint from, Endpoint to, @Nullable Moment at) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
@@ -60,7 +66,7 @@ public sealed interface Invocation {
     }
   }
 
-  /** Import from a running etcd and exit. */
+  /** Imports from a running etcd and exits. */
   record LiveImportJob(LiveSource from, Endpoint to) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
@@ -68,20 +74,24 @@ public sealed interface Invocation {
     }
   }
 
-  /** Import from kine's database and exit. */
+  /** Imports from kine's database and exits. */
   record KineImportJob(Endpoint from, Endpoint to) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
       RestoreReport report = KineImport.read(from, to, progress);
       String note =
           KineImport.stillWrites(from, report)
-              ? "WARNING: a kine still writes, and the import lacks that. Stop it on every server, delete the new store, and import again"
+              ? "WARNING: a kine server is still writing, and those writes were not "
+                  + "imported. Stop it on every server, delete the new store, and import again"
               : KineImport.BACKUPS;
       return report.text("imported") + note + "\n";
     }
   }
 
-  /** Write a store to a snapshot file and exit. With a moment, write it as it was then. */
+  /**
+   * Writes a store to a snapshot file and exits. If {@code at} is set, the store is exported as of
+   * that point in time.
+   */
   record ExportJob(Endpoint from, Path file, @Nullable Moment at) implements Job {
     @Override
     public String run(ProgressBar progress) throws CommandException {
@@ -92,25 +102,25 @@ public sealed interface Invocation {
     }
   }
 
-  /** Print what a store held, or what changed, and exit. */
+  /** Prints the past contents of a store, or its changes, and exits. */
   record Inspect(Inspection inspection) implements Invocation {}
 
-  /** Put keys back, and exit. */
+  /** Restores deleted keys and exits. */
   record PutBack(Undelete.Request request) implements Invocation {}
 
-  /** Serve a remote store's console on a local port; 0 picks a free one. */
+  /** Serves the console of a remote store on a local port. Port 0 selects a free port. */
   record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}
 
-  /** Ask a follower to move the ownership, and exit. */
+  /** Asks a mirror to transfer the ownership of the store, and exits. */
   record Switch(List<LiveSource> servers, SwitchRequest request) implements Invocation {}
 
-  /** Log the notes, then serve. */
+  /** Logs the notes about the flags, and then runs the server. */
   record Serve(ServerConfig config, List<Flags.Note> notes) implements Invocation {}
 
   private static String memberNote(Endpoint from, @Nullable Moment at) {
     return at == null && StoppedStore.isMember(from)
-        ? "This is one member's copy, with all of its log. Writes that this member had not"
-            + " received are missing.\n"
+        ? "This is one member's copy of the store, including its entire log. Writes that "
+            + "this member had not received are missing.\n"
         : "";
   }
 }

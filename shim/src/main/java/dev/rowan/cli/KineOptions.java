@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The command line of {@code rowan kine}: translates kine's flags and variables to the server's
- * flags. The variables {@code ETCD_…} set the server's other flags.
+ * Parses the command line of {@code rowan kine}, translating kine's flags and environment variables
+ * into the server's flags. The server's remaining flags are set through the {@code ETCD_…}
+ * variables.
  */
 final class KineOptions {
 
@@ -28,25 +29,28 @@ final class KineOptions {
 
   private static final Set<String> NO_ENDPOINT = Set.of("", "sqlite", "sqlite://");
 
-  /** The server's variables that locate the store. */
+  /** The server's environment variables that specify the location of the store. */
   private static final List<String> PLACES =
       List.of("ROWAN_ENDPOINT", "ETCD_ENDPOINT", "ETCD_DATA_DIR");
 
-  /** Flags that kine doesn't read from variables. */
+  /** The flags that kine doesn't read from environment variables. */
   private static final Set<String> WITHOUT_VARIABLE = Set.of("help", "version");
 
   private static final Set<String> REFUSED = Set.of("identity-provider");
 
-  /** The largest request that kube-apiserver accepts. kine takes more than etcd's 1.5 MiB. */
+  /**
+   * The size of the largest request that kube-apiserver accepts. It is the default here because
+   * kine accepts more than etcd's 1.5 MiB.
+   */
   private static final int REQUEST_BYTES_MAX = 3 << 20;
 
   private static final String HELP =
       """
       Usage: rowan kine [flags]
 
-      Starts the server with kine's flags, in place of kine. Each flag can also be set as a
-      variable: --listen-address as KINE_LISTEN_ADDRESS. Set the server's other flags as variables:
-      --quota-backend-bytes as ETCD_QUOTA_BACKEND_BYTES (rowan --help lists them).
+      Starts the server with kine's flags, as a replacement for kine. Each flag can also be set as an
+      environment variable: --listen-address as KINE_LISTEN_ADDRESS. Set the server's other flags as
+      variables: --quota-backend-bytes as ETCD_QUOTA_BACKEND_BYTES (rowan --help lists them).
 
         --endpoint <URL>
             URL of the database. Default: sqlite://./db/state.db.
@@ -55,7 +59,7 @@ final class KineOptions {
         --skip-verify
             Encrypt the connection to the database, but do not verify the server.
         --datastore-max-open-connections <number>
-            Most connections to the database, at least 2. Default: 0, no limit.
+            Maximum number of connections to the database, at least 2. Default: 0, no limit.
         --listen-address <address>
             Address for clients: host:port or unix://path. Default: 0.0.0.0:2379.
         --server-cert-file, --server-key-file <path>
@@ -63,13 +67,13 @@ final class KineOptions {
         --trusted-ca-file <path>
             CA certificates (PEM). Clients must then present a certificate that one of them issued.
         --metrics-bind-address <address>
-            One more address for /metrics; 0 for none. Default: :8080.
+            Additional address for /metrics; 0 for none. Default: :8080.
         --metrics-ignore-tls-config
             Serve /metrics at that address without TLS.
         --compact-interval <duration>
-            Above 0: compact every five minutes. Default: 0.
+            If above 0, compact every five minutes. Default: 0.
         --compact-min-retain <number>
-            Revisions that --compact-interval keeps. Default: 1000.
+            Number of revisions that --compact-interval retains. Default: 1000.
         --compact-batch-size <number>
             Maximum number of revisions deleted in one step of a compaction. Default: 1000.
         --watch-progress-notify-interval <duration>
@@ -86,7 +90,7 @@ final class KineOptions {
 
   private final Arguments given;
 
-  /** The server's flags that result, by name. */
+  /** The server flags that the translation has produced, by name. */
   private final Map<String, FlagValue> translated = new HashMap<>();
 
   /** The names of the SQLite options that were removed from the endpoint. */
@@ -105,8 +109,8 @@ final class KineOptions {
   }
 
   /**
-   * Rejects a server that would have its data in a new directory, although variables say where kine
-   * has its own.
+   * Refuses to start a server that would create its data in a new directory while kine's
+   * environment variables are set, because they suggest that the data is stored elsewhere.
    */
   static void reject(Flags flags, Map<String, String> env) throws UsageException {
     for (String variable : List.of("KINE_ENDPOINT", "KINE_LISTEN_ADDRESS")) {
@@ -115,8 +119,8 @@ final class KineOptions {
           && flags.given(Flag.DATA_DIR) == null) {
         throw new UsageException(
             variable
-                + " is a variable of kine: run rowan kine. To ignore it, set --data-dir or"
-                + " --endpoint");
+                + " is a kine variable: run rowan kine. To ignore it, set --data-dir or "
+                    + "--endpoint");
       }
     }
   }
@@ -168,7 +172,7 @@ final class KineOptions {
     store(env);
     limitRequests(env);
     Flags flags = Flags.read(translated, env);
-    // kine has no alarm that its users would know to disarm.
+    // kine has no space alarm, so its users wouldn't know that they have to disarm one.
     flags.defaultTo(Flag.QUOTA_POLICY, "fair");
     for (String option : ignoredOptions) {
       flags.note(
@@ -194,7 +198,8 @@ final class KineOptions {
     if (!(server instanceof Invocation.Serve(var config, var notes))) {
       return server;
     }
-    // With another place for the store, kine's data is still where kine has it by default.
+    // Even if the store is configured to be elsewhere, kine's data is still in kine's default
+    // location.
     Endpoint kine =
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
@@ -202,7 +207,7 @@ final class KineOptions {
     return new Invocation.Serve(config.inPlaceOf(kine), notes);
   }
 
-  /** A flag of kine's, or its default. */
+  /** Returns the value of a kine flag, or the given default if the flag isn't set. */
   private FlagValue value(String name, FlagType type, String fallback) {
     FlagValue value = given.flags().get(name);
     return new FlagValue(type, value == null ? fallback : value.text(), "--" + name);
@@ -212,7 +217,10 @@ final class KineOptions {
     return value(name, FlagType.ANY, "").text();
   }
 
-  /** Sets a flag of the server. Errors name kine's flag. */
+  /**
+   * Sets a server flag, labelled with the name of kine's flag so that error messages refer to that
+   * name.
+   */
   private void put(Flag flag, String name, String text) {
     translated.put(flag.key(), new FlagValue(flag.type, text, "--" + name));
   }
@@ -239,7 +247,7 @@ final class KineOptions {
     }
   }
 
-  /** Makes a URL of an address in the form of Go's listeners. */
+  /** Converts a Go-style listen address to a URL. */
   private static String url(FlagValue flag, boolean tls) throws UsageException {
     String address = flag.text();
     int scheme = address.indexOf("://");
@@ -272,7 +280,8 @@ final class KineOptions {
       if (GoDuration.parse(interval.text()).isPositive()) {
         long kept = value("compact-min-retain", FlagType.WHOLE, "1000").number();
         put(Flag.AUTO_COMPACTION_MODE, "compact-interval", "revision");
-        // 0 would switch the server's compaction off.
+        // The retention must be at least 1, because 0 would disable the server's automatic
+        // compaction.
         String retention = Long.toString(Math.max(1, kept));
         put(Flag.AUTO_COMPACTION_RETENTION, "compact-min-retain", retention);
       }
@@ -290,7 +299,7 @@ final class KineOptions {
     } else if (PLACES.stream().noneMatch(place -> isPlace(place, env.getOrDefault(place, "")))) {
       put(Flag.ENDPOINT, "endpoint", "sqlite://" + KineFlags.DEFAULT_FILE);
     }
-    // Instances over one database need different names, and each pod has its own host name.
+    // Instances that share a database need distinct names, and each pod has its own host name.
     String host = env.getOrDefault("HOSTNAME", "");
     if (!host.isEmpty() && !env.containsKey("ETCD_NAME")) {
       translated.put(Flag.NAME.key(), Flag.NAME.value(host, "HOSTNAME"));
@@ -312,13 +321,13 @@ final class KineOptions {
   }
 
   private long connectionsMax() throws UsageException {
-    // For kine, a negative number means no limit too.
+    // In kine, a negative number also means no limit.
     return text(KineFlags.CONNECTIONS).startsWith("-")
         ? 0
         : value(KineFlags.CONNECTIONS, FlagType.WHOLE, "0").number();
   }
 
-  /** Options for the database's URL, by PostgreSQL's names. */
+  /** Returns the connection options for the database URL, using PostgreSQL's option names. */
   private Map<String, String> connection() throws UsageException {
     Map<String, String> options = new HashMap<>();
     boolean unverified = given.isOn("skip-verify");

@@ -16,24 +16,30 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 
-/** The process. Reads the options, then runs one command or serves until a signal comes. */
+/**
+ * The entry point of the process. Parses the options, and then either runs a single command or
+ * serves until a signal arrives.
+ */
 public final class Main {
 
-  /** Set by ./rowan where the standard error output is a terminal: Java cannot tell. */
+  /**
+   * The property that ./rowan sets if standard error is a terminal, because Java cannot detect
+   * this.
+   */
   private static final String TERMINAL = "rowan.terminal";
 
   /**
-   * For how long Java keeps the addresses of a name. A database's failover may change them, and the
-   * default is 30 s.
+   * The property that controls how long Java caches DNS lookups. The default of 30 s is lowered
+   * because a database failover may change the addresses.
    */
   private static final String ADDRESS_SECONDS = "sun.net.inetaddr.ttl";
 
-  /** The directory of SQLite's unpacked library, which the launchers name. */
+  /** The property in which the launchers pass the directory of SQLite's unpacked native library. */
   private static final String SQLITE_LIBRARY = "org.sqlite.lib.path";
 
   /**
-   * The directory in which SQLite's driver deletes all files that begin with its name and version. By
-   * default that is the temporary directory of all programs.
+   * The property that sets the SQLite driver's temporary directory, in which the driver deletes all
+   * files that start with its name and version. The default is the system-wide temporary directory.
    */
   private static final String SQLITE_TEMPORARY = "org.sqlite.tmpdir";
 
@@ -98,11 +104,14 @@ public final class Main {
     }
   }
 
-  /** Fails if nobody reads the output any more, or the disk is full. */
+  /**
+   * Prints the text, and throws an exception if the reader has closed the output or the disk is
+   * full.
+   */
   private static void print(String text, PrintStream out) {
     out.print(text);
     if (out.checkError()) {
-      String error = "the output is not complete: it could not be written";
+      String error = "the output is incomplete because it could not be written";
       throw new UncheckedIOException(error, new IOException(error));
     }
   }

@@ -23,15 +23,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a moment of the past from an argument: a time, a duration ago, or a revision.
+ * Parses an argument that specifies a point in the past: a timestamp, a duration before now, or a
+ * revision.
  *
  * <pre>
  * 1234, 1,234                     a revision
- * 2h, 2h ago, 1w, 5 minutes ago   before now
- * 2026-12-18T03:10:00Z            exactly then
- * 2026-12-18 03:10:12 [UTC+1]     as the console prints it: the end of that second
- * 2026-12-18, yesterday           the start of that day in the local zone
- * 03:10, yesterday 03:10          that time of today or yesterday
+ * 2h, 2h ago, 1w, 5 minutes ago   that long before now
+ * 2026-12-18T03:10:00Z            exactly that instant
+ * 2026-12-18 03:10:12 [UTC+1]     the console's format: the end of that second
+ * 2026-12-18, yesterday           the start of that day in the local time zone
+ * 03:10, yesterday 03:10          that time today or yesterday
  * </pre>
  */
 final class MomentArgument {
@@ -48,15 +49,18 @@ final class MomentArgument {
               + "(?<time>[0-9]{1,2}:[0-9]{2}(?<seconds>:[0-9]{2}(?<fraction>\\.[0-9]{1,9})?)?)? ?"
               + "(?<zone>z|utc|(?:utc)?(?<sign>[-+−])(?<hours>[0-9]{1,2}):?(?<minutes>[0-9]{2})?)?");
 
-  /** The flags whose values are moments. */
+  /** Matches the flags whose value is a point in time. */
   private static final Pattern FLAG = Pattern.compile("--?(at|since|until)(=.*)?");
 
-  /** How far in the future a time may be: it may come from a server whose clock is ahead. */
+  /**
+   * How far in the future a timestamp may be. Some tolerance is needed because the timestamp may
+   * come from a server whose clock is ahead.
+   */
   private static final Duration CLOCKS_DIFFER_MAX = Duration.ofMinutes(10);
 
   private MomentArgument() {}
 
-  /** Joins the words of moments that lack their quotes, as in {@code --since 2h ago}. */
+  /** Joins the words of an unquoted time, as in {@code --since 2h ago}, into a single argument. */
   static List<String> joined(List<String> args) {
     List<String> joined = new ArrayList<>();
     for (int at = 0; at < args.size(); at++) {
@@ -76,7 +80,10 @@ final class MomentArgument {
     return joined;
   }
 
-  /** "5 m" is a revision and a key. */
+  /**
+   * Returns whether the words together specify a single point in time. "5 m" doesn't, because it is
+   * read as a revision followed by a key.
+   */
   private static boolean isOneMoment(String words) {
     return !words.matches("[0-9]+ \\S+")
         && time(words, ZonedDateTime.now(ZoneId.systemDefault())) != null;
@@ -159,7 +166,8 @@ final class MomentArgument {
           day.atTime(LocalTime.parse(time.indexOf(':') == 1 ? "0" + time : time))
               .atZone(zone)
               .toInstant();
-      // The console shows a change with the second in which it happened.
+      // The console shows the time of a change only to the second, so the end of that second is
+      // used to include the change.
       return clock.group("seconds") != null && clock.group("fraction") == null
           ? start.plusMillis(999)
           : start;

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The flags and variables by which etcdctl finds its servers. */
+/** Parses the flags and environment variables that etcdctl uses to locate its servers. */
 final class RemoteOptions {
 
   static final List<CommandFlag> FLAGS =
@@ -37,12 +37,15 @@ final class RemoteOptions {
     this.env = env;
   }
 
-  /** The servers that are named, or the one on this machine. */
+  /** Returns the specified servers, or the server on the local host if none are specified. */
   static List<LiveSource> servers(Arguments given, Map<String, String> env) throws UsageException {
     return new RemoteOptions(given, env).servers();
   }
 
-  /** The flags that a later command needs to reach the same servers. They hold no password. */
+  /**
+   * Returns the flags that a follow-up command needs to reach the same servers. They never include
+   * a password.
+   */
   static List<String> flags(Arguments given) {
     return Stream.of(CommandFlag.ENDPOINTS, CommandFlag.CACERT, CommandFlag.CERT, CommandFlag.KEY)
         .filter(flag -> flag.isIn(given))
@@ -70,7 +73,7 @@ final class RemoteOptions {
     return servers;
   }
 
-  /** As for etcdctl, the scheme may be missing. */
+  /** Parses a server's URL. As in etcdctl, the scheme may be omitted. */
   private static URI url(String text, boolean secure) throws UsageException {
     String whole = text.contains("://") ? text : (secure ? "https://" : "http://") + text;
     try {
@@ -81,13 +84,16 @@ final class RemoteOptions {
         return url;
       }
     } catch (URISyntaxException e) {
-      // Rejected below, like a URL with a path.
+      // A malformed URL is rejected below, just like a URL with a path.
     }
     throw new UsageException(
-        "--endpoints must be like http://127.0.0.1:2379. To read a database, use --endpoint");
+        "--endpoints must have the form http://127.0.0.1:2379. To read a database, use "
+            + "--endpoint");
   }
 
-  /** A user with a password, as one text or two. */
+  /**
+   * Returns the credentials as name:password, whether they were specified together or separately.
+   */
   private @Nullable String user() throws UsageException {
     String user = text(CommandFlag.USER);
     String password = text(CommandFlag.PASSWORD);
@@ -105,7 +111,10 @@ final class RemoteOptions {
     return text == null ? null : FlagValue.path(flag.toString(), text);
   }
 
-  /** A flag, or else its variable; null if both are missing or empty. */
+  /**
+   * Returns the value of a flag, or else of its environment variable. Returns null if the value is
+   * missing or empty.
+   */
   private @Nullable String text(CommandFlag flag) {
     FlagValue value = flag.value(given);
     String text = value == null ? env.get("ETCDCTL_" + flag.name()) : value.text();

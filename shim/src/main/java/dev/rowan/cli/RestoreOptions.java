@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The command line of {@code rowan restore}. The server's flags, variables and defaults locate the
- * store.
+ * Parses the command line of {@code rowan restore}. The store is located using the same flags,
+ * environment variables and defaults as the server.
  */
 final class RestoreOptions {
 
@@ -29,16 +29,16 @@ final class RestoreOptions {
       Usage: rowan restore SNAPSHOT [flags]
              rowan restore URL [--at TIME|REVISION] [flags]
 
-      Restores an etcd snapshot file, as etcdctl snapshot save writes it, or the data directory of a
+      Restores an etcd snapshot file, as written by etcdctl snapshot save, or the data directory of a
       stopped etcd into an empty store: keys with every revision, leases, users, roles and alarms.
-      The snapshot may be in a ZIP archive, as K3s compresses it.
-      With s3://bucket/prefix or file:///directory it restores the archive of --backup-url.
+      The snapshot may be in a ZIP file, as written by K3s.
+      With s3://bucket/prefix or file:///directory it restores an archive written with --backup-url.
       If the restore fails, the store stays empty.
 
       With --initial-cluster it restores one member of a new quorum. Run it for each member, with
       the same file and the member's own --name. Then start the members with the same flags.
 
-      --at is for an archive. Without it, Rowan restores the newest state.
+      --at applies only to an archive. Without it, Rowan restores the latest state.
       """;
 
   /** The server's flags that locate the store. */
@@ -84,7 +84,7 @@ final class RestoreOptions {
       throws UsageException {
     for (CommandFlag flag : List.of(CommandFlag.WAL_DIR, CommandFlag.SKIP_HASH_CHECK)) {
       if (flag.isIn(given)) {
-        throw new UsageException(flag + " is not for an archive: remove it");
+        throw new UsageException(flag + " does not apply to an archive: remove it");
       }
     }
     ArchiveConfig from =
@@ -94,7 +94,10 @@ final class RestoreOptions {
     return progress -> ArchiveRestore.restore(from, at, bump, target, progress);
   }
 
-  /** As in etcdutl, both flags are needed: clients may have seen the revisions in between. */
+  /**
+   * Returns the amount by which to raise the revision. As in etcdutl, --bump-revision requires
+   * --mark-compacted, because clients may have seen the skipped revisions.
+   */
   private static long bumpRevision(Arguments given) throws UsageException {
     FlagValue bump = CommandFlag.BUMP_REVISION.value(given);
     long amount =

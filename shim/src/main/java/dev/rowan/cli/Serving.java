@@ -14,17 +14,23 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a server as this process: with its own log, until a signal or a failure ends it. */
+/**
+ * Runs a server as the main task of this process. Configures logging, and serves until a signal or
+ * a failure stops the server.
+ */
 final class Serving {
   /** Test frameworks wait for exactly this line. */
   private static final String READY = "ready to serve client requests";
 
-  /** What a shell adds to the number of the signal that ended a process. */
+  /**
+   * The offset that a shell adds to the signal number to form the exit code of a process that a
+   * signal terminated.
+   */
   private static final int SIGNAL_EXIT = 128;
 
   private Serving() {}
 
-  /** Serves, and returns the exit code. */
+  /** Runs the server until it stops, and returns the exit code. */
   static int serve(Invocation.Serve request, String systemd, PrintStream err) {
     try {
       Logging.configure(request.config().log());
@@ -58,7 +64,8 @@ final class Serving {
           .log(e.getMessage());
       return Main.EXIT_FAILURE;
     } catch (RuntimeException | Error e) {
-      // Ending this thread alone would leave a process that runs but serves nobody.
+      // The process must exit, because if only this thread terminated, the process would keep
+      // running without serving requests.
       log.atError()
           .addMarker(Logging.FATAL)
           .setCause(e)
@@ -70,7 +77,7 @@ final class Serving {
     return 0;
   }
 
-  /** Ends the process at once: it must not go on without a working store. */
+  /** Terminates the process immediately, because it must not continue without a working store. */
   private static void halt(Throwable cause) {
     Logger log = LoggerFactory.getLogger(Server.class);
     if (cause instanceof MemberFailure || cause instanceof SourceLost) {
@@ -84,7 +91,10 @@ final class Serving {
     Runtime.getRuntime().halt(Main.EXIT_FAILURE);
   }
 
-  /** The first signal completes the future, the second ends the process at once. */
+  /**
+   * Returns a future that completes on the first signal. A second signal terminates the process
+   * immediately.
+   */
   private static CompletableFuture<Void> onSignals() {
     var stop = new CompletableFuture<Void>();
     Signals.handle(

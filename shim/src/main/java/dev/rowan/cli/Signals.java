@@ -5,15 +5,17 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Handles signals of the operating system. A shutdown hook doesn't see a second signal, and ends
- * with the signal's exit code. sun.misc.Signal does both, and is called by name because the
- * compiler's warning about it can't be turned off for one place.
+ * Handles operating system signals. A shutdown hook isn't sufficient, because it doesn't see a
+ * second signal, and the process exits with the signal's exit code. sun.misc.Signal has neither
+ * problem. It is called through reflection because the compiler's warning about it can't be
+ * suppressed locally.
  */
 public final class Signals {
   private Signals() {}
 
   /**
-   * Calls the handler with the signal's number each time a signal comes, on a thread of the JVM.
+   * Calls the handler with the signal's number whenever one of the named signals arrives. The
+   * handler runs on a JVM thread.
    */
   public static void handle(List<String> names, IntConsumer handler) {
     try {

@@ -8,19 +8,19 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of {@code rowan}, in the order of its help. */
+/** The subcommands of {@code rowan}, in the order in which the help lists them. */
 enum Subcommand {
   HISTORY(
       "KEY", "Print the changes of a key.", InspectOptions.HISTORY_HELP, InspectOptions::history),
-  SHOW("KEY --at TIME", "Print a key as it was.", InspectOptions.SHOW_HELP, InspectOptions::show),
+  SHOW("KEY --at TIME", "Print a key as it was at a point in time.", InspectOptions.SHOW_HELP, InspectOptions::show),
   DELETED(
       "[PREFIX]",
-      "List deleted keys, or print manifests that bring them back.",
+      "List deleted keys, or print manifests to restore them.",
       InspectOptions.DELETED_HELP,
       InspectOptions::deleted),
   UNDELETE(
       "KEY",
-      "Write keys back with the bytes that they had.",
+      "Restore deleted keys with their original values.",
       UndeleteOptions.HELP,
       UndeleteOptions::parse),
   CONSOLE(
@@ -35,7 +35,7 @@ enum Subcommand {
       ArchiveOptions::parse),
   RESTORE(
       "SNAPSHOT|URL",
-      "Fill an empty store from a snapshot or an archive.",
+      "Restore a snapshot or an archive into an empty store.",
       RestoreOptions.HELP,
       RestoreOptions::parse),
   BUMP(
@@ -45,12 +45,12 @@ enum Subcommand {
       BumpCommand::parse),
   IMPORT(
       "--from SOURCE",
-      "Fill an empty store from etcd or kine.",
+      "Import from etcd or kine into an empty store.",
       TransferOptions.IMPORT_HELP,
       TransferOptions::importing),
   SWITCH(
       "[--check]",
-      "Take over from the store that a server follows.",
+      "Make a mirror take over from its source.",
       SwitchOptions.HELP,
       SwitchOptions::parse),
   EXPORT(
@@ -65,7 +65,7 @@ enum Subcommand {
       TransferOptions::copy),
   KINE("", "Serve with kine's flags.", KineOptions::parse);
 
-  /** The arguments, for the help. */
+  /** The synopsis of the arguments, as shown in the help. */
   final String usage;
 
   final String summary;
@@ -80,7 +80,7 @@ enum Subcommand {
         throws UsageException;
   }
 
-  /** Makes an invocation from arguments whose flags are known. */
+  /** Creates an invocation from arguments whose flags have already been recognized. */
   private interface Options {
     Invocation read(Arguments given, Map<String, String> env) throws UsageException;
   }
@@ -91,7 +91,7 @@ enum Subcommand {
     this.parser = parser;
   }
 
-  /** A command whose flags {@link CommandFlag} lists. */
+  /** Creates a command whose flags are listed in {@link CommandFlag}. */
   Subcommand(String usage, String summary, String description, Options options) {
     this.summary = summary;
     this.usage = usage;
@@ -116,7 +116,8 @@ enum Subcommand {
 
   private FlagType type(String name, String argument) throws UsageException {
     CommandFlag flag = flag(name);
-    // The server's own switch has more spellings.
+    // --backup-s3-path-style is exempt, because as a server flag it accepts more spellings of true
+    // and false.
     if (flag.type == FlagType.BOOL
         && flag != CommandFlag.BACKUP_S3_PATH_STYLE
         && !argument.matches("(?s)[^=]*(=(true|1|t|false|0|f))?")) {
@@ -132,7 +133,7 @@ enum Subcommand {
         .orElseThrow(() -> new UsageException(this + ": unknown flag --" + name));
   }
 
-  /** Rejects further arguments that aren't flags. */
+  /** Rejects the command line if it has more than {@code most} positional arguments. */
   void rejectMore(Arguments given, int most) throws UsageException {
     if (given.others().size() > most) {
       String first = UsageException.quoted(given.others().get(most));
@@ -149,7 +150,7 @@ enum Subcommand {
     return null;
   }
 
-  /** The name as users type it. */
+  /** Returns the command's name as users type it. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

@@ -6,7 +6,10 @@ import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Consumer;
 
-/** Runs {@code rowan switch}: asks a server to do the work, and prints its steps. */
+/**
+ * Implements {@code rowan switch}. It asks a server to perform the switch, and prints each step
+ * that the server reports.
+ */
 final class SwitchCommand {
   private SwitchCommand() {}
 
@@ -28,11 +31,13 @@ final class SwitchCommand {
           new CommandException("switch: " + e.getStatus().getDescription(), e);
       case UNIMPLEMENTED ->
           new CommandException(
-              server + " is an etcd or an older Rowan. Name the follower in --endpoints", e);
+              server + " is an etcd server or an older version of Rowan. Specify the mirror in "
+                  + "--endpoints", e);
       default ->
           new CommandException(
               server.failed("switch", e).getMessage()
-                  + ". Once the server answers, rowan switch --status shows who owns the store",
+                  + ". Once the server responds, rowan switch --status shows who owns the "
+                      + "store",
               e);
     };
   }

@@ -13,17 +13,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The command line of {@code rowan switch}. */
+/** Parses the command line of {@code rowan switch}. */
 final class SwitchOptions {
   static final String HELP =
       """
       Usage: rowan switch [--status | --check | --force | --freeze | --follow URLS] [flags]
-      Makes a server that runs with --follow the owner of the store. It compares the copy with the
-      source, and refuses while a client writes to the source directly. Then it fences the source, and
-      takes its last writes and leases. Writes pause for a moment, and watches go on.
+      Makes a mirror (a server that runs with --follow) the owner of the store. It compares the mirror
+      with the source, and refuses while any client writes to the source directly. Then it fences the
+      source, and copies its last writes and leases. Writes pause briefly, and watches continue.
       """;
 
-  /** kube-apiserver renews its lease every ten seconds, so this sees each one three times. */
+  /**
+   * The default observation period. kube-apiserver renews its lease every ten seconds, so this
+   * period covers three renewals by each instance.
+   */
   private static final Duration OBSERVE = Duration.ofSeconds(30);
 
   private static final Map<CommandFlag, Action> SWITCHES =
@@ -55,7 +58,7 @@ final class SwitchOptions {
     }
     if (actions.size() > 1) {
       throw new UsageException(
-          "switch takes only one of --status, --check, --force, --freeze and --follow");
+          "switch accepts only one of --status, --check, --force, --freeze and --follow");
     }
     request.setAction(actions.isEmpty() ? Action.SWITCH : actions.getFirst());
     request.setObserveMs(observe(given, request.getAction()).toMillis());
@@ -78,7 +81,7 @@ final class SwitchOptions {
       return OBSERVE;
     }
     if (action != Action.SWITCH && action != Action.CHECK) {
-      throw value.error(" is only for a switch and for --check");
+      throw value.error(" applies only to the switch itself and to --check");
     }
     Duration time = new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
     if (time.compareTo(TakeoverService.OBSERVE_MAX) > 0) {

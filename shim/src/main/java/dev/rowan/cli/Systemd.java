@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd that the server is ready. A unit of {@code Type=notify}, such as etcd's, is killed
- * after a while if nobody does.
+ * Notifies systemd that the server is ready. Without this notification, systemd eventually kills a
+ * unit of {@code Type=notify}, such as etcd's.
  */
 public final class Systemd {
-  /** The variable with the path of systemd's socket. */
+  /** The environment variable that contains the path of systemd's notification socket. */
   static final String SOCKET = "NOTIFY_SOCKET";
 
   private static final Logger LOG = LoggerFactory.getLogger(Systemd.class);
@@ -29,18 +29,19 @@ public final class Systemd {
   private Systemd() {}
 
   /**
-   * Says that the server is ready.
+   * Sends the readiness notification.
    *
-   * @param socket from {@link #SOCKET}; a path, or @ and an abstract name. Empty if systemd doesn't
-   *     wait
+   * @param socket the value of {@link #SOCKET}: a path, or @ followed by an abstract name. It is
+   *     empty if systemd isn't waiting for a notification.
    */
   static void ready(String socket) {
     if (socket.isEmpty()) {
       return;
     }
     if (!Epoll.isAvailable()) {
-      // Java itself has no unix sockets for datagrams.
-      LOG.warn("systemd cannot be notified without Netty's epoll: give the unit Type=exec");
+      // Netty's epoll transport is required, because Java itself doesn't support Unix datagram
+      // sockets.
+      LOG.warn("systemd cannot be notified without Netty's epoll: set Type=exec in the unit");
       return;
     }
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
@@ -57,8 +58,8 @@ public final class Systemd {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
-      // Netty throws what the system answered, without declaring it.
-      LOG.atWarn().setCause(e).log("systemd could not be told that the server is ready");
+      // Netty throws the system call's error as an undeclared checked exception.
+      LOG.atWarn().setCause(e).log("could not notify systemd that the server is ready");
     } finally {
       var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }

@@ -24,10 +24,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** The command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}. */
+/**
+ * Parses the command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}.
+ */
 final class TransferOptions {
 
-  /** A variable, because other users can see the command line. */
+  /**
+   * The environment variable that can replace --user, because the command line is visible to other
+   * users.
+   */
   private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
 
   private static final String KINE = "kine:";
@@ -55,7 +60,7 @@ final class TransferOptions {
       Stop Rowan before you copy a SQLite file. PostgreSQL, MariaDB and MySQL may be in use: later
       writes are not copied.
 
-      --at needs --history-retention of the server, and leaves out earlier revisions. Restart clients
+      --at needs --history-retention on the server, and leaves out earlier revisions. Restart clients
       that remember revisions, or use rowan export --at and rowan restore --bump-revision.
       """;
 
@@ -67,12 +72,12 @@ final class TransferOptions {
 
         http://HOST:PORT, https://HOST:PORT
             A running etcd or Rowan. Rowan imports every revision, leases, users, roles and alarms.
-            With --prefix, or if the user may not take snapshots, it imports only the newest
+            With --prefix, or if the user may not take snapshots, it imports only the latest
             revision of each key, and the leases.
         kine:sqlite:///PATH, kine:postgres://…, kine:mysql://…
-            The database of kine, which should be stopped. Only the newest revision of each key is
-            imported. Keys with a lease live for its whole time from now. If kine and Rowan have the
-            same URL, kine: is enough.
+            A kine database; stop kine first. Only the latest revision of each key is imported.
+            Keys with a lease get its full TTL, counted from the import. If kine and Rowan use the
+            same URL, kine: alone is enough.
         a path
             An etcd snapshot file, or the data directory of a stopped etcd.
 
@@ -87,7 +92,7 @@ final class TransferOptions {
       Stop Rowan before you export a SQLite database, or run etcdctl snapshot save instead.
 
       With --backup-url, it exports an archive instead. --at needs an archive or --history-retention
-      of the server, and leaves out earlier revisions.
+      on the server, and leaves out earlier revisions.
       """;
 
   private TransferOptions() {}
@@ -110,8 +115,8 @@ final class TransferOptions {
     String from = CommandFlag.FROM.text(given);
     if (from == null) {
       throw new UsageException(
-          "import needs --from: the URL of an etcd, kine:ENDPOINT, or the path of a snapshot or of"
-              + " etcd's data");
+          "import needs --from: the URL of an etcd server, kine:ENDPOINT, or the path of "
+              + "a snapshot or of etcd's data directory");
     }
     boolean live = from.startsWith("http://") || from.startsWith("https://");
     checkFlags(given, live, from.startsWith(KINE));
@@ -135,8 +140,8 @@ final class TransferOptions {
       throw new UsageException(
           "--from: "
               + from.substring(0, from.indexOf("://"))
-              + ":// is not an etcd. For a database of kine, put kine: before its URL. For a"
-              + " database of Rowan, use rowan copy");
+              + ":// is not an etcd URL. For a kine database, put kine: before its URL. For"
+                  + " a Rowan database, use rowan copy");
     }
     return new Invocation.RestoreJob(
         new RestoreSource(
@@ -145,7 +150,7 @@ final class TransferOptions {
         null);
   }
 
-  /** Rejects flags for another kind of source. */
+  /** Rejects flags that apply only to a different kind of source. */
   private static void checkFlags(Arguments given, boolean live, boolean kine)
       throws UsageException {
     for (CommandFlag flag : LIVE_FLAGS) {
@@ -169,7 +174,8 @@ final class TransferOptions {
     Subcommand.EXPORT.rejectMore(given, 1);
     Path file = FlagValue.path("export", given.others().getFirst());
     Moment at = CommandFlag.AT.moment(given);
-    // The variable ETCD_BACKUP_URL doesn't count: it is set wherever the server's are.
+    // ETCD_BACKUP_URL is ignored here, because it is set in every environment that has the server's
+    // variables.
     FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
     if (url == null) {
       ArchiveOptions.rejectAccess(given, "--backup-url");
@@ -177,7 +183,7 @@ final class TransferOptions {
     }
     for (Flag flag : STORE) {
       if (given.flags().containsKey(flag.key())) {
-        throw url.error(" and " + flag.dashed() + " cannot be used together: both name the source");
+        throw url.error(" and " + flag.dashed() + " cannot be used together: both specify the source");
       }
     }
     ArchiveConfig from = ArchiveOptions.archive(url, given, env);
@@ -212,8 +218,8 @@ final class TransferOptions {
     }
     if (HostPort.find(uri) == null || from.contains("@") || !uri.getPath().matches("/?")) {
       throw new UsageException(
-          "--from must be like http://127.0.0.1:2379, without a path or a user; set the user with"
-              + " --user");
+          "--from must have the form http://127.0.0.1:2379, without a path or a user; set"
+              + " the user with --user");
     }
     return uri;
   }

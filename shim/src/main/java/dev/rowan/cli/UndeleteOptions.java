@@ -9,7 +9,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The command line of {@code rowan undelete}. */
+/** Parses the command line of {@code rowan undelete}. */
 final class UndeleteOptions {
 
   private static final Map<CommandFlag, Consent> CONSENTS =
@@ -24,12 +24,12 @@ final class UndeleteOptions {
   static final String HELP =
       """
       Usage: rowan undelete KEY [--at TIME] [--write] [flags]
-      Puts keys back with the bytes that they had. Without --write, it only shows what it would do. If
-      KEY ends with a slash, it takes all keys with that prefix. It never deletes a key. For objects of
-      Kubernetes, prefer rowan deleted --output manifest, unless they are encrypted.
+      Restores keys with their original values. Without --write, it only shows what it would do. If
+      KEY ends with a slash, it restores all keys with that prefix. It never deletes a key. For
+      Kubernetes objects, prefer rowan deleted --output manifest, unless they are encrypted.
 
-      Without --at, it takes the last value of each deleted key, or the moment before the deletion of
-      --namespace.
+      Without --at, it restores the last value of each deleted key. With --namespace, it uses the state
+      just before that namespace was deleted.
       """;
 
   private UndeleteOptions() {}
@@ -39,10 +39,11 @@ final class UndeleteOptions {
     KeyNames names = InspectOptions.names(given);
     if (names.text().isEmpty()) {
       throw new UsageException(
-          "undelete needs a key or a prefix, such as /config/. For a namespace of Kubernetes, see rowan deleted --help");
+          "undelete needs a key or a prefix, such as /config/. For a Kubernetes "
+              + "namespace, see rowan deleted --help");
     }
     if (CommandFlag.AT.isIn(given) && CommandFlag.SINCE.isIn(given)) {
-      throw new UsageException("undelete takes either --at or --since");
+      throw new UsageException("undelete accepts either --at or --since, not both");
     }
     Set<Consent> consents = EnumSet.noneOf(Consent.class);
     for (Map.Entry<CommandFlag, Consent> flag : CONSENTS.entrySet()) {

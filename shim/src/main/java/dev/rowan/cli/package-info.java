@@ -1,4 +1,7 @@
-/** The process: its command line, its commands, its signals and its heap. */
+/**
+ * The entry point of the process: command-line parsing, subcommands, signal handling and heap
+ * management.
+ */
 @NullMarked
 package dev.rowan.cli;
 

@@ -22,7 +22,7 @@ class CollectionTriggerTest {
   }
 
   @Test
-  void aHeapThatGrowsByAThirdIsCollected() {
+  void heapGrowthOfAThirdTriggersCollection() {
     assertThat(collectionsAt(300)).isZero();
     assertThat(collectionsAt(400)).isZero();
     assertThat(collectionsAt(401)).isEqualTo(1);
@@ -32,15 +32,17 @@ class CollectionTriggerTest {
   }
 
   @Test
-  void aSmallHeapMayGrowByMore() {
+  void smallHeapIsCollectedOnlyAfterMinimumGrowth() {
     assertThat(collectionsAt(10)).isZero();
     assertThat(collectionsAt(26)).isZero();
     assertThat(collectionsAt(27)).isEqualTo(1);
   }
 
-  /** What stays after a collection is in use: it is no reason for the next one. */
+  /**
+   * Memory that survives a collection is still in use, so it must not trigger another collection.
+   */
   @Test
-  void aHeapThatStaysLargeIsLeftAlone() {
+  void heapThatStaysLargeIsNotCollectedAgain() {
     assertThat(collectionsAt(100)).isZero();
     assertThat(collectionsAt(500)).isEqualTo(1);
     assertThat(collectionsAt(500)).isEqualTo(1);
@@ -49,7 +51,7 @@ class CollectionTriggerTest {
   }
 
   @Test
-  void aHeapThatChangesIsCheckedSooner() {
+  void heapIsCheckedMoreOftenWhileUsageChanges() {
     used.set(10 * MB);
     Duration busy = trigger.check();
 

@@ -41,7 +41,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void momentsAreTimesDurationsOrRevisions() throws UsageException {
+  void atFlagAcceptsTimestampsDurationsAndRevisions() throws UsageException {
     long hour = Duration.ofHours(1).toMillis();
 
     assertThat(millis("2026-12-18T03:10:00Z"))
@@ -54,7 +54,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void serversAreFoundAsEtcdctlFindsThem() throws UsageException {
+  void serversDefaultToLocalhostOrComeFromEtcdctlVariables() throws UsageException {
     var local = (Inspection.Store.Served) parse("history a").store();
     var named =
         (Inspection.Store.Served)
@@ -72,7 +72,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void aDatabaseIsNamedAsForTheServer() throws UsageException {
+  void dataDirFlagSelectsLocalDatabase() throws UsageException {
     assertThat(parse("deleted --data-dir d").store())
         .isEqualTo(new Inspection.Store.InDatabase(new Endpoint.Sqlite(Path.of("d", "rowan.db"))));
   }
@@ -92,7 +92,7 @@ class InspectOptionsTest {
     "history a --endpoints sqlite:///a, 'to read a database, use --endpoint'",
     "deleted a/b c, unexpected argument"
   })
-  void wrongArgumentsAreExplained(String line, String message) {
+  void invalidArgumentsAreRejectedWithExplanation(String line, String message) {
     assertThatThrownBy(() -> parse(line))
         .isInstanceOf(UsageException.class)
         .message()
@@ -100,7 +100,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void rowansOwnFlagsHaveVariablesOfTheirOwn() throws UsageException {
+  void rowanSpecificFlagsCanBeSetThroughRowanVariables() throws UsageException {
     var serve =
         (Invocation.Serve)
             CommandLine.parse(
@@ -125,7 +125,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void flagsOfTheHistoryNeedARetention() throws UsageException {
+  void historyFlagsHaveNoEffectWithoutRetention() throws UsageException {
     var serve =
         (Invocation.Serve) CommandLine.parse(List.of("--history-quota-bytes=1"), Map.of(), false);
 

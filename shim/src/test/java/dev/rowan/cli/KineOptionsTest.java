@@ -35,7 +35,7 @@ class KineOptionsTest {
     return ((Invocation.Serve) parse(line, env)).config();
   }
 
-  /** The options that result from the server's own flags. */
+  /** Returns the configuration that results from the server's native flags. */
   private static ServerConfig served(String line) throws UsageException {
     return ((Invocation.Serve) CommandLine.parse(List.of(line.split(" ", -1)), Map.of(), false))
         .config();
@@ -51,7 +51,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void defaultsAreKines() throws UsageException {
+  void defaultsMatchThoseOfKine() throws UsageException {
     Endpoint file = new Endpoint.Sqlite(Path.of("./db/state.db"));
 
     assertThat(config(""))
@@ -65,7 +65,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void parsingOpensNoDatabase(@TempDir Path folder) throws Exception {
+  void parsingDoesNotOpenTheDatabase(@TempDir Path folder) throws Exception {
     Path file = Files.writeString(folder.resolve("state.db"), "not a database");
 
     assertThat(config("--endpoint=sqlite://" + file).endpoint())
@@ -103,23 +103,26 @@ class KineOptionsTest {
         .hasMessageContaining("mode=memory is not supported");
   }
 
-  /** The start decides between them: Rowan 0.1 began its store in the first. */
+  /**
+   * The server chooses between the two databases at startup, because Rowan 0.1 created its store in
+   * the first one.
+   */
   @Test
-  void kinesDefaultDatabaseIsAnother() throws UsageException {
+  void defaultDatabaseNameDiffersBetweenRowanAndKine() throws UsageException {
     ServerConfig config = config("--endpoint=postgres://u:p@h:5432/");
 
     assertThat(config.endpoint()).hasToString("postgres://h:5432/rowan");
     assertThat(config.kine().endpoint()).hasToString("postgres://h:5432/kubernetes");
   }
 
-  /** Before an empty store begins, kine's data is looked for there. */
+  /** The server looks for kine's data at this location before it initializes an empty store. */
   @ParameterizedTest
   @CsvSource({
     "--name=a, ./db/state.db",
     "--data-dir=d, d/state.db",
     "--endpoint=postgres://h, postgres://h/kubernetes"
   })
-  void aServerKnowsWhereKineWouldHaveItsData(String flags, String place) throws UsageException {
+  void locationOfKineDataIsDerivedFromServerFlags(String flags, String place) throws UsageException {
     assertThat(served(flags).kine().endpoint()).hasToString(place);
   }
 
@@ -133,7 +136,7 @@ class KineOptionsTest {
     "unix:///uds/kine.sock, unix:///uds/kine.sock",
     "unix://kine.sock, unix://kine.sock",
   })
-  void addressesHaveTheFormOfGosListeners(String address, String url) throws UsageException {
+  void goStyleListenAddressesAreConvertedToUrls(String address, String url) throws UsageException {
     assertThat(config("--listen-address=" + address).addresses().listen())
         .containsExactly(URI.create(url));
     assertThat(config("-listen-address " + address).addresses().listen())
@@ -141,7 +144,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void metricsAddressCanBeSetOrLeftOut() throws UsageException {
+  void metricsAddressCanBeSetOrDisabled() throws UsageException {
     assertThat(config("--metrics-bind-address=0").addresses().metrics()).isEmpty();
     assertThat(config("--metrics-bind-address=127.0.0.1:1").addresses().metrics())
         .containsExactly(URI.create("http://127.0.0.1:1"));
@@ -166,7 +169,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void aSchemeAloneHasKinesDefaults() throws UsageException {
+  void endpointWithOnlyASchemeUsesKineDefaults() throws UsageException {
     assertThat(said("postgres://", "")).contains("user=postgres", "password=postgres");
     assertThat(said("mysql://", "")).contains("user=root");
     assertThat(said("postgres://", "--ca-file=/dev/null"))
@@ -288,20 +291,20 @@ class KineOptionsTest {
             + " http://127.0.0.1:2379, separated by commas",
         "--server-cert-file=/c | --server-cert-file and --server-key-file must be used together"
       })
-  void anErrorNamesTheFlagAndWhatIsExpected(String line, String message) {
+  void errorMessageNamesFlagAndExpectedValue(String line, String message) {
     assertThatThrownBy(() -> parse(line, Map.of()))
         .isInstanceOf(UsageException.class)
         .hasMessage(message);
   }
 
   @Test
-  void anArgumentThatIsNoFlagIsQuotedUpToItsScheme() {
+  void errorForStrayUrlArgumentShowsOnlyItsScheme() {
     assertThatThrownBy(() -> parse("postgres://u:secret@h/d", Map.of()))
         .hasMessage("\"postgres://…\" is not a flag");
   }
 
   @Test
-  void helpAndVersionAreOfTheCommand() throws Exception {
+  void kineCommandPrintsItsHelpVersionAndUsageHint() throws Exception {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     int status = Main.run(List.of("kine", "--x=1"), Map.of(), System.out, new PrintStream(err));

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The launcher script, with echo in the place of Java. */
+/** Tests the launcher script, running echo instead of Java. */
 final class LaunchTest {
   private static final String SCRIPT =
       ". src/main/launcher/launch.sh && launch echo options jar native sqlite cache \"$@\"";
 
-  /** Returns what Java would get after the name of the main class. */
+  /** Returns the arguments that Java would receive after the name of the main class. */
   private static String launched(String name, String... arguments) {
     List<String> command = new ArrayList<>(List.of("sh", "-euc", SCRIPT, name));
     command.addAll(List.of(arguments));
@@ -36,12 +36,12 @@ final class LaunchTest {
     "/opt/kine/bin/rowan, ''",
     "/opt/rowan/bin/rowan, ''"
   })
-  void theNameKineStandsForItsCommand(String name, String command) {
+  void launcherInvokedAsKineRunsKineCommand(String name, String command) {
     assertThat(launched(name)).isEqualTo(command);
   }
 
   @Test
-  void aMembersDirectoryGetsTheCacheOfAQuorum(@TempDir Path data) throws IOException {
+  void memberDataDirectorySelectsQuorumClassCache(@TempDir Path data) throws IOException {
     String script = ". src/main/launcher/launch.sh && echo $kind";
     var launch = new ProcessBuilder("sh", "-euc", script, "rowan", "--data-dir", data.toString());
     assertThat(Exec.output(launch)).isEqualTo("alone\n");
@@ -51,11 +51,14 @@ final class LaunchTest {
     assertThat(Exec.output(launch)).isEqualTo("quorum\n");
   }
 
-  /** Java takes C for a locale that is missing, and prints question marks for letters. */
+  /**
+   * Java falls back to the C locale if a locale is missing, and then prints question marks for
+   * non-ASCII characters.
+   */
   @ParameterizedTest
   @CsvSource({"LANG, ''", "LANG, C", "LANG, xx_XX.UTF-8", "LC_TIME, xx_XX.UTF-8"})
   @EnabledOnOs(value = OS.LINUX, disabledReason = "on macOS, Java uses UTF-8 in every locale")
-  void everyLetterCanBeReadAndWritten(String variable, String locale, @TempDir Path folder)
+  void launcherSelectsUtf8WhenLocaleIsCOrMissing(String variable, String locale, @TempDir Path folder)
       throws IOException {
     Path java = script(folder.resolve("java"), "exec locale charmap 2>&1");
     ProcessBuilder launch =
@@ -97,7 +100,7 @@ final class LaunchTest {
     "small, '', 4096, @options @lib/small.options -XX:MinRAMPercentage=50",
     "tiny, '', 128, 'rowan: ROWAN_PROFILE must be small or default, not \"tiny\"'"
   })
-  void profileFollowsTheMemoryUnlessItIsChosen(
+  void profileDependsOnMemoryUnlessSetExplicitly(
       String profile, String javaOptions, int mib, String printed) {
     String script =
         ". src/main/launcher/launch.sh; read_memory() { memory=$0; };"
@@ -117,9 +120,9 @@ final class LaunchTest {
     assertThat(output.replaceFirst("-Drowan.terminal.*", "").strip()).isEqualTo(printed);
   }
 
-  /** The java on the PATH of macOS is a stub outside any JDK. */
+  /** On macOS, the java binary on the PATH is a stub that doesn't belong to any JDK. */
   @Test
-  void theJdkOfMacOsIsFound(@TempDir Path folder) throws IOException {
+  void jdkIsFoundThroughJavaHomeToolOnMacOs(@TempDir Path folder) throws IOException {
     Path home = Files.createDirectories(folder.resolve("Temurin 25.jdk/Contents/Home"));
     Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     script(home.resolve("bin/javac"), "");
@@ -144,7 +147,7 @@ final class LaunchTest {
   }
 
   @Test
-  void argumentsFollowTheCommand() {
+  void argumentsArePassedAfterTheCommand() {
     assertThat(launched("/bin/kine", "--endpoint", "a b")).isEqualTo("kine --endpoint a b");
     assertThat(launched("/bin/rowan", "kine", "--debug")).isEqualTo("kine --debug");
   }

@@ -19,13 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class MainTest {
 
-  /** A start needs this library when the store's threads run already. */
+  /**
+   * A library that is first needed late in startup, when the store's threads are already running.
+   */
   private static final String LATE_LIBRARY = "grpc-inprocess";
 
   @TempDir Path folder;
 
   @Test
-  void anErrorDuringTheStartEndsTheProcess() throws Exception {
+  void errorDuringStartupTerminatesTheProcess() throws Exception {
     Exec server =
         Exec.run(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -42,9 +44,9 @@ final class MainTest {
     assertThat(server.output()).contains("\"level\":\"fatal\"", "NoClassDefFoundError");
   }
 
-  /** Half of a manifest must not pass for the whole. */
+  /** Truncated output, such as half of a manifest, must not be mistaken for complete output. */
   @Test
-  void outputThatCannotBeWrittenIsAFailure() {
+  void commandFailsIfOutputCannotBeWritten() {
     PrintStream full =
         new PrintStream(
             new OutputStream() {

@@ -46,13 +46,13 @@ class MomentArgumentTest {
     "an hour ago, 2026-12-26T10:00:00Z",
     "1w, 2026-12-19T11:00:00Z"
   })
-  void timesAreReadAsPeopleTypeThem(String text, Instant time) throws Exception {
+  void commonTimeFormatsAreParsed(String text, Instant time) throws Exception {
     assertThat(Instant.ofEpochMilli(parse(text).getTimeMs())).isEqualTo(time);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"1234", "1,234"})
-  void aNumberIsARevision(String text) throws Exception {
+  void plainNumberIsParsedAsRevision(String text) throws Exception {
     assertThat(parse(text).getRevision()).isEqualTo(1234);
   }
 
@@ -70,14 +70,14 @@ class MomentArgumentTest {
         "2 months ago",
         "2026-12-25-05"
       })
-  void otherTextsAndTheFutureAreRefused(String text) {
+  void malformedAndFutureTimesAreRejected(String text) {
     assertThatThrownBy(() -> parse(text))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--at");
   }
 
   @Test
-  void aMomentNeedsNoQuotes() {
+  void unquotedTimeIsJoinedIntoOneArgument() {
     assertThat(
             MomentArgument.joined(
                 List.of(

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The socket at which systemd waits until a service is ready. */
+/** A stand-in for the socket on which systemd waits for a service's readiness notification. */
 public final class NotifySocket implements AutoCloseable {
   private static final int RECEIVED_SECONDS_MAX = 30;
 
@@ -23,9 +23,9 @@ public final class NotifySocket implements AutoCloseable {
       new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
 
   /**
-   * Opens it.
+   * Opens the socket.
    *
-   * @param name a path, or an abstract name after a byte 0
+   * @param name a path, or a zero byte followed by an abstract name
    */
   public NotifySocket(String name) {
     new Bootstrap()
@@ -42,7 +42,7 @@ public final class NotifySocket implements AutoCloseable {
         .syncUninterruptibly();
   }
 
-  /** The first message, which is waited for. */
+  /** Waits for the first message, and returns it. */
   public String received() throws InterruptedException, ExecutionException, TimeoutException {
     return received.get(RECEIVED_SECONDS_MAX, TimeUnit.SECONDS);
   }

@@ -33,7 +33,7 @@ class RestoreOptionsTest {
   }
 
   @Test
-  void theRevisionCanBeIncreased() throws UsageException {
+  void bumpRevisionFlagIsParsed() throws UsageException {
     assertThat(parse("restore s.db --bump-revision=1000000000 --mark-compacted", Map.of()))
         .isEqualTo(
             restore(new RestoreSource(Path.of("s.db"), false, 1_000_000_000), "default.rowan"));
@@ -58,7 +58,7 @@ class RestoreOptionsTest {
   }
 
   @Test
-  void variablesLocateTheStoreIfNoFlagDoes() throws UsageException {
+  void environmentLocatesTheStoreUnlessFlagIsGiven() throws UsageException {
     Map<String, String> env =
         Map.of("ETCD_DATA_DIR", "/env", "ETCD_LISTEN_CLIENT_URLS", "nonsense");
 
@@ -67,7 +67,7 @@ class RestoreOptionsTest {
   }
 
   @Test
-  void membersOfAQuorumAreRestoredByTheirFlags() throws UsageException {
+  void clusterFlagsDetermineWhichQuorumMemberIsRestored() throws UsageException {
     String cluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2";
     String line = "restore s.db --data-dir=/d --name a --initial-cluster=" + cluster;
     SeededMember member =

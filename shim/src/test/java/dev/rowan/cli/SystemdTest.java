@@ -13,10 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SystemdTest {
   @TempDir Path folder;
 
-  /** An abstract name begins with a byte 0, which systemd writes as @. */
+  /** An abstract socket name starts with a zero byte, which systemd writes as @. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void systemdIsToldThatTheServerIsReady(boolean named) throws Exception {
+  void readinessNotificationIsSentToSystemd(boolean named) throws Exception {
     String path = folder.resolve("notify").toString();
     try (NotifySocket socket = new NotifySocket(named ? "\0" + path : path)) {
       Systemd.ready(named ? "@" + path : path);

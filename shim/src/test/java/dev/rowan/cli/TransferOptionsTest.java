@@ -36,7 +36,7 @@ class TransferOptionsTest {
         "import --from kine:postgres://h/d",
         "history /k --endpoint postgres://h/d"
       })
-  void everyCommandReadsTheVariablesOfLibpq(String line) {
+  void everyCommandReadsLibpqEnvironmentVariables(String line) {
     List<String> args = List.of(line.split(" ", -1));
 
     assertThatThrownBy(() -> CommandLine.parse(args, Map.of("PGSSLMODE", "strict"), false))
@@ -44,7 +44,7 @@ class TransferOptionsTest {
   }
 
   @Test
-  void copyTakesTwoEndpoints() throws Exception {
+  void copyAcceptsSourceAndTargetEndpoints() throws Exception {
     Invocation.CopyJob copy = (Invocation.CopyJob) parse("copy sqlite:///a.db postgres://u:p@h/d");
 
     assertThat(copy.from()).isEqualTo(new Endpoint.Sqlite(Path.of("/a.db")));
@@ -52,7 +52,7 @@ class TransferOptionsTest {
   }
 
   @Test
-  void importTakesARunningEtcd() throws Exception {
+  void importAcceptsRunningEtcdWithConnectionFlags() throws Exception {
     String line =
         "import --from=https://h:1 --cacert /ca --cert /c --key /k --user a:b --prefix p"
             + " --data-dir /d";
@@ -69,17 +69,17 @@ class TransferOptionsTest {
     assertThat(source.toString()).doesNotContain("a:b");
   }
 
-  /** Compose gives such names to containers. */
+  /** Docker Compose gives containers names with underscores. */
   @ParameterizedTest
   @ValueSource(strings = {"http://my_etcd:2379", "https://my_etcd", "http://a.b_c-1:1/"})
-  void theNameOfAnEtcdMayHaveAnUnderscore(String url) throws Exception {
+  void etcdHostNameWithUnderscoreIsAccepted(String url) throws Exception {
     Invocation.LiveImportJob read = (Invocation.LiveImportJob) parse("import --from " + url);
 
     assertThat(read.from().endpoint()).hasToString(url);
   }
 
   @Test
-  void variablesSetTheUserAndTheStore() throws Exception {
+  void environmentVariablesSetImportUserAndTargetStore() throws Exception {
     Map<String, String> env =
         Map.of("ROWAN_IMPORT_USER", "a:b", "ETCD_DATA_DIR", "/d", "ETCD_LISTEN_PEER_URLS", "x");
     Invocation.LiveImportJob read =
@@ -90,7 +90,7 @@ class TransferOptionsTest {
   }
 
   @Test
-  void importTakesKinesDatabaseOrASnapshot() throws Exception {
+  void importAcceptsKineDatabaseOrSnapshot() throws Exception {
     Invocation.KineImportJob kine =
         (Invocation.KineImportJob) parse("import --from kine:sqlite:///k.db --data-dir /d");
     Invocation.RestoreJob restore =
@@ -101,10 +101,10 @@ class TransferOptionsTest {
     assertThat(restore.from()).isEqualTo(new RestoreSource(Path.of("s.db"), false, 0));
   }
 
-  /** As for etcd itself, and for etcdutl. */
+  /** The flag has the same meaning as in etcd and etcdutl. */
   @ParameterizedTest
   @ValueSource(strings = {"import --from /etcd", "restore /etcd"})
-  void anEtcdsLogMayBeElsewhere(String line) throws Exception {
+  void walDirFlagSetsLocationOfEtcdLog(String line) throws Exception {
     Invocation.RestoreJob restore =
         (Invocation.RestoreJob) parse(line + " --wal-dir /log --data-dir /d");
 
@@ -115,7 +115,7 @@ class TransferOptionsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"--from kine: --endpoint postgres://u:p@h/?sslmode=require", "--from kine:"})
-  void kinesDatabaseMayFollowFromTheTarget(String line) throws Exception {
+  void kineDatabaseIsDerivedFromTargetWhenUrlIsOmitted(String line) throws Exception {
     Map<String, String> env = Map.of("ROWAN_ENDPOINT", "postgres://u:p@h/?sslmode=require");
 
     Invocation.KineImportJob kine = (Invocation.KineImportJob) parse("import " + line, env);
@@ -127,7 +127,7 @@ class TransferOptionsTest {
   }
 
   @Test
-  void exportTakesAFile() throws Exception {
+  void exportAcceptsOutputFileAndEndpoint() throws Exception {
     Invocation.ExportJob export =
         (Invocation.ExportJob) parse("export s.db --endpoint sqlite:///a.db");
 
@@ -184,7 +184,7 @@ class TransferOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"copy", "import", "export"})
-  void eachHasItsHelp(String command) throws Exception {
+  void eachTransferCommandHasItsOwnHelp(String command) throws Exception {
     String help = ((Invocation.Print) parse(command + " --help")).text();
 
     assertThat(help).startsWith("Usage: rowan " + command + " ");

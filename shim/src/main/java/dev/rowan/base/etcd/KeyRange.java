@@ -5,13 +5,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of keys as in etcd's requests (C-3): a single key, all keys from one on, or those from
- * one key up to another, which is excluded. Keys are compared as unsigned bytes.
+ * A range of keys, as specified in an etcd request (C-3): a single key, all keys from a start key
+ * onwards, or the keys from a start key up to but not including an end key. Keys are compared as
+ * unsigned bytes.
  */
 public final class KeyRange {
   private static final byte[] NO_BYTES = {};
 
-  /** The {@code range_end} of a range that has no end. */
+  /** The {@code range_end} of a range that has no upper bound. */
   public static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
   private final byte[] from;
@@ -24,7 +25,7 @@ public final class KeyRange {
     this.single = single;
   }
 
-  /** Reads the {@code key} and {@code range_end} of a request. */
+  /** Creates a range from the {@code key} and {@code range_end} of a request. */
   public static KeyRange of(ByteString key, ByteString rangeEnd) {
     byte[] from = key.toByteArray();
     if (rangeEnd.isEmpty()) {
@@ -36,14 +37,14 @@ public final class KeyRange {
     return new KeyRange(from, rangeEnd.toByteArray(), false);
   }
 
-  /** All keys with a prefix. */
+  /** Returns the range of all keys with the given prefix. */
   public static KeyRange withPrefix(ByteString prefix) {
     return of(prefix, endOf(prefix));
   }
 
   /**
-   * The {@code range_end} of a request for all keys with a prefix: the first key after them, or the
-   * sign for no end if there is none.
+   * Returns the {@code range_end} that selects all keys with the given prefix. This is the first
+   * key that sorts after those keys, or {@link #NO_END} if there is no such key.
    */
   public static ByteString endOf(ByteString prefix) {
     int length = prefix.size();
@@ -58,27 +59,33 @@ public final class KeyRange {
     return ByteString.copyFrom(end);
   }
 
-  /** All keys. */
+  /** Returns the range that contains every key. */
   public static KeyRange all() {
     return new KeyRange(NO_BYTES, null, false);
   }
 
-  /** The first key. Don't modify it. */
+  /** Returns the start key of the range. The caller must not modify the array. */
   public byte[] from() {
     return from;
   }
 
-  /** The first key after the range; null if the range has no end. Don't modify it. */
+  /**
+   * Returns the first key after the range, or null if the range has no upper bound. The caller must
+   * not modify the array.
+   */
   public byte @Nullable [] to() {
     return to;
   }
 
-  /** Whether the range is the single key {@link #from}. */
+  /** Returns whether the range consists of the single key {@link #from}. */
   public boolean single() {
     return single;
   }
 
-  /** Whether the range ends before it begins. */
+  /**
+   * Returns whether the range is empty, that is, whether its end key is not greater than its start
+   * key.
+   */
   public boolean empty() {
     return to != null && Arrays.compareUnsigned(from, to) >= 0;
   }

@@ -3,15 +3,18 @@ package dev.rowan.base.etcd;
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.KeyFilter;
 
-/** Chooses keys of a range by what they contain, or by the namespace of Kubernetes. Immutable. */
+/** Filters the keys of a range by substring or by Kubernetes namespace. Immutable. */
 public final class KeySelection {
-  /** Before a namespace's own name. */
+  /** The path segment that precedes the name in the key of a Namespace object. */
   private static final byte[] NAMESPACES = ByteString.copyFromUtf8("/namespaces/").toByteArray();
 
-  /** Slashes before the name of an object in a namespace: /registry/pods/default/name. */
+  /**
+   * The minimum number of slashes in the key of a namespaced object, such as
+   * /registry/pods/default/name.
+   */
   private static final int SLASHES_MIN = 4;
 
-  /** The bit in which the two cases of an ASCII letter differ. */
+  /** The bit that distinguishes a lower-case ASCII letter from its upper-case form. */
   private static final int CASE_BIT = 'a' - 'A';
 
   private final byte[] containing;
@@ -20,7 +23,7 @@ public final class KeySelection {
   private final boolean ignoreCase;
   private final byte[][] withoutPrefixes;
 
-  /** Creates a filter. An empty field leaves out no key. */
+  /** Creates a selection from a filter. An empty field of the filter excludes no keys. */
   public KeySelection(KeyFilter filter) {
     this.containing = filter.getContaining().toByteArray();
     this.namespace = filter.getNamespaceBytes().toByteArray();
@@ -34,7 +37,7 @@ public final class KeySelection {
             .toArray(byte[][]::new);
   }
 
-  /** Bytes that every key that passes contains. A database can search for them. */
+  /** Returns a substring that every matching key contains, so that a database can search for it. */
   public ByteString required() {
     if (!ignoreCase && containing.length >= namespace.length) {
       return ByteString.copyFrom(containing);
@@ -44,7 +47,7 @@ public final class KeySelection {
         : ByteString.copyFromUtf8("/").concat(ByteString.copyFrom(namespace));
   }
 
-  /** Whether a key passes. */
+  /** Returns whether the key matches the filter. */
   public boolean passes(byte[] key) {
     return (namespace.length == 0 || isInNamespace(key)) && contains(key) && !isLeftOut(key);
   }
@@ -58,7 +61,10 @@ public final class KeySelection {
     return false;
   }
 
-  /** A search may pass a million keys, so one comparison rules out most places. */
+  /**
+   * Returns whether the key contains the search string. A search may scan a million keys, so most
+   * offsets are ruled out by comparing a single byte.
+   */
   private boolean contains(byte[] key) {
     if (containing.length == 0) {
       return true;
@@ -87,7 +93,10 @@ public final class KeySelection {
     return letter >= 'A' && letter <= 'Z' ? (byte) (letter | CASE_BIT) : letter;
   }
 
-  /** The namespace stands before the last slash, as in /registry/services/specs/default/web. */
+  /**
+   * Returns whether the key belongs to the namespace. The namespace is the segment before the last
+   * slash, as in /registry/services/specs/default/web.
+   */
   private boolean isInNamespace(byte[] key) {
     int name = lastSlash(key, key.length);
     int start = name - namespace.length;
@@ -102,8 +111,9 @@ public final class KeySelection {
   }
 
   /**
-   * Whether an API group stands before a slash, as in /registry/example.com/tenants/acme. Then a
-   * resource follows, not a namespace. The name of a resource has no dot.
+   * Returns whether the segment before the given slash is an API group, as in
+   * /registry/example.com/tenants/acme. In that case the next segment is a resource, not a
+   * namespace. A group is recognized by its dot, because resource names contain none.
    */
   private static boolean isGroupBefore(byte[] key, int slash) {
     for (int at = lastSlash(key, slash) + 1; at < slash; at++) {
@@ -114,7 +124,10 @@ public final class KeySelection {
     return false;
   }
 
-  /** Compares from the end: namespaces often begin alike, and a search may pass a million keys. */
+  /**
+   * Returns whether {@code part} occurs in the key at the given offset. The comparison runs
+   * backwards because namespaces often share a prefix, and a search may scan a million keys.
+   */
   private static boolean isAt(byte[] key, int at, byte[] part) {
     for (int i = part.length - 1; i >= 0; i--) {
       if (key[at + i] != part[i]) {

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks and normalizes peer URLs as etcd does (CL-3). */
 public final class PeerUrls {
-  /** Host and port without a path. The host may be empty, or an address in brackets. */
+  /**
+   * Matches a URL with a host and a port, but no path. The host may be empty, or an address in
+   * brackets.
+   */
   private static final Pattern HTTP =
       Pattern.compile(
           "(?i)https?://(?:[^/?#@\\s]*@)?(?:\\[[^\\[\\]\\s]+\\]|[^:\\[\\]/?#@\\s]*):[0-9]*(?:[?#].*)?");
@@ -19,12 +22,18 @@ public final class PeerUrls {
 
   private static final Pattern UNIX = Pattern.compile("(?i)unixs?:[^\\p{Cntrl}]*");
 
-  /** Captures a socket's path: everything after the scheme and two slashes, if it has them. */
+  /**
+   * Captures the path of a Unix socket, which is everything after the scheme and the optional two
+   * slashes.
+   */
   private static final Pattern SOCKET = Pattern.compile("(?i)unixs?:(?://)?+([^\\p{Cntrl}]+)");
 
   private PeerUrls() {}
 
-  /** Whether a member may have these URLs: at least one, each http, https, unix or unixs. */
+  /**
+   * Returns whether these are valid peer URLs for a member. There must be at least one, and each
+   * must use the scheme http, https, unix or unixs.
+   */
   public static boolean valid(List<String> urls) {
     return !urls.isEmpty() && urls.stream().allMatch(PeerUrls::valid);
   }
@@ -34,7 +43,10 @@ public final class PeerUrls {
     return HTTP.matcher(stripped).matches() || UNIX.matcher(stripped).matches();
   }
 
-  /** Valid URLs as etcd stores them: trimmed, with a lower-case scheme, and sorted. */
+  /**
+   * Converts valid URLs to the form in which etcd stores them: trimmed, with a lower-case scheme,
+   * and sorted.
+   */
   public static List<String> normalized(List<String> urls) {
     return urls.stream().map(PeerUrls::normalized).sorted().toList();
   }
@@ -45,7 +57,7 @@ public final class PeerUrls {
     return stripped.substring(0, scheme).toLowerCase(Locale.ROOT) + stripped.substring(scheme);
   }
 
-  /** The host:port or unix://path of a URL, or null if it has neither (CL-5). */
+  /** Returns the host:port or unix://path of a URL, or null if it has neither (CL-5). */
   public static @Nullable String address(String url) {
     Matcher socket = SOCKET.matcher(url.strip());
     if (socket.matches()) {

@@ -3,17 +3,17 @@ package dev.rowan.base.etcd;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 
-/** Gives and takes the one response of a call. */
+/** Helpers for sending and receiving the single response of a unary gRPC call. */
 public final class Replies {
   private Replies() {}
 
-  /** Responds, and ends the call. */
+  /** Sends the response and completes the call. */
   public static <R> void answer(StreamObserver<R> call, R response) {
     call.onNext(response);
     call.onCompleted();
   }
 
-  /** A reply that passes on either the response or the error. */
+  /** Returns an observer that passes the response or the error to the corresponding callback. */
   public static <R> StreamObserver<R> of(Consumer<R> responded, Consumer<Throwable> failed) {
     return new StreamObserver<>() {
       @Override

@@ -1,6 +1,6 @@
 package dev.rowan.base.etcd;
 
-/** The server cannot start. The message tells the user why, in one line. */
+/** Thrown when the server cannot start. The message explains the reason to the user in one line. */
 public final class StartException extends Exception {
   public StartException(String message) {
     super(message);

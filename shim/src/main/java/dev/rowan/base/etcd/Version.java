@@ -5,22 +5,24 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** The version of Rowan, and those of the etcd that it imitates. */
+/** Rowan's own version, and the versions of the etcd release that it emulates. */
 public final class Version {
-  /** The etcd whose API and behaviour Rowan has. Status and /version report it. */
+  /**
+   * The etcd version whose API and behaviour Rowan implements, as reported by Status and /version.
+   */
   public static final String ETCD = "3.7.3";
 
-  /** etcd's cluster version. /version reports it. */
+  /** The etcd cluster version, as reported by /version. */
   public static final String ETCD_CLUSTER = "3.7.0";
 
-  /** etcd's storage version. Status reports it. */
+  /** The etcd storage version, as reported by Status. */
   public static final String ETCD_STORAGE = "3.7.0";
 
   private static final String RESOURCE = "version.properties";
 
   private Version() {}
 
-  /** Rowan's version, from the build. */
+  /** Returns Rowan's version, as recorded by the build. */
   public static String rowan() {
     return build().getProperty("version", "unknown");
   }
@@ -30,7 +32,7 @@ public final class Version {
         + rowan()
         + "\netcd API version: "
         + ETCD
-        // Installers such as Kubespray look for etcd's own line.
+        // Installers such as Kubespray look for the version line that etcd prints.
         + "\netcd Version: "
         + ETCD
         + "\nJava: "

@@ -6,33 +6,48 @@ import com.google.gson.JsonPrimitive;
 import java.time.Duration;
 
 /**
- * The limits for decoding or printing one value. Readers create their nodes through this class,
- * which counts each one. Every method throws a {@link LimitException} beyond a limit. Not
- * thread-safe.
+ * Enforces the resource limits for decoding or printing one value. Parsers create their tree nodes
+ * through this class, so that each node is accounted for. Every method throws a {@link
+ * LimitException} when a limit is exceeded. Not thread-safe.
  */
 final class Budget {
-  /** Bytes of a value that is decoded. kube-apiserver accepts requests of 3 MiB. */
+  /**
+   * The maximum size of a value to decode, in bytes. kube-apiserver accepts requests of up to 3
+   * MiB.
+   */
   static final int VALUE_BYTES_MAX = 8 << 20;
 
   /**
-   * Levels of a tree. Real schemas have about 40. This many levels take half of a thread's stack of
-   * 512 KiB.
+   * The maximum nesting depth of a tree. Real schemas are about 40 levels deep. A tree of the
+   * maximum depth uses half of a 512 KiB thread stack.
    */
   static final int DEPTH_MAX = 320;
 
-  /** Bytes of heap for a tree: some 200,000 fields, or a list of 800,000 numbers. */
+  /**
+   * The maximum heap size of a tree, in bytes. This is enough for about 200,000 fields, or a list
+   * of 800,000 numbers.
+   */
   static final int TREE_BYTES_MAX = 32 << 20;
 
-  /** Bytes of an object's YAML. Indentation can make it hundreds of times the value's size. */
+  /**
+   * The maximum size of an object's YAML, in bytes. Indentation can make the YAML hundreds of times
+   * larger than the value.
+   */
   static final int TEXT_BYTES_MAX = 8 << 20;
 
-  /** The other limits end the work far sooner, unless a parser has a slow case. */
+  /**
+   * The time limit for one value. The other limits are reached much sooner, unless the input hits a
+   * slow path in a parser.
+   */
   static final Duration TIME_MAX = Duration.ofSeconds(10);
 
-  /** JSON within protobuf shares the stack with it. Both depth limits divide this number. */
+  /**
+   * The number of units into which the stack is divided, because JSON embedded in protobuf shares
+   * the stack with the enclosing message. This number is divisible by both depth limits.
+   */
   private static final int STACK_PARTS = 1600;
 
-  // Bytes of heap that Gson's nodes take, with the reference to them.
+  // These are the heap sizes of Gson's nodes in bytes, including the reference to the node.
   private static final int OBJECT_BYTES = 112;
   private static final int ARRAY_BYTES = 104;
   private static final int FIELD_BYTES = 40;
@@ -49,20 +64,23 @@ final class Budget {
 
   static void requireDecodable(int valueBytes) {
     if (valueBytes > VALUE_BYTES_MAX) {
-      throw new LimitException("it has more than " + (VALUE_BYTES_MAX >> 20) + " MiB");
+      throw new LimitException("it is larger than " + (VALUE_BYTES_MAX >> 20) + " MiB");
     }
   }
 
   static LimitException tooDeep(int levels) {
-    return new LimitException("it has more than " + levels + " levels");
+    return new LimitException("it is nested deeper than " + levels + " levels");
   }
 
-  /** Begins a level. */
+  /** Enters a nesting level. */
   void enter() {
     enter(DEPTH_MAX);
   }
 
-  /** Begins a level of a format that has a lower limit, because its levels take more stack. */
+  /**
+   * Enters a nesting level of a format that has a lower depth limit, because each of its levels
+   * uses more stack.
+   */
   void enter(int depthMax) {
     stack += STACK_PARTS / depthMax;
     if (stack > STACK_PARTS) {
@@ -88,12 +106,12 @@ final class Budget {
     return new JsonArray();
   }
 
-  /** Counts fields whose names are constants. */
+  /** Accounts for the memory of fields whose names are constants. */
   void fields(int count) {
     take((long) FIELD_BYTES * count);
   }
 
-  /** Counts a field, and returns its name. */
+  /** Accounts for the memory of a field, and returns its name. */
   String field(String name) {
     take(FIELD_BYTES + STRING_BYTES + name.length());
     return name;
@@ -114,7 +132,7 @@ final class Budget {
     return new JsonPrimitive(value);
   }
 
-  /** Creates a JSON number. It keeps its digits: the exponent is not expanded. */
+  /** Creates a JSON number. The number is kept as written, so its exponent is not expanded. */
   JsonPrimitive number(String json) {
     if (GoText.isShortInteger(json)) {
       return number(Long.valueOf(json));
@@ -123,7 +141,7 @@ final class Budget {
     return number(new JsonPrimitive(json).getAsNumber());
   }
 
-  /** Counts a null, which takes only its place in a list. */
+  /** Accounts for a null, which occupies only its slot in a list. */
   void place() {
     take(Long.BYTES);
   }
@@ -132,23 +150,23 @@ final class Budget {
     treeBytes += bytes;
     if (treeBytes > TREE_BYTES_MAX) {
       throw new LimitException(
-          "its fields take more than " + (TREE_BYTES_MAX >> 20) + " MiB of memory");
+          "its fields need more than " + (TREE_BYTES_MAX >> 20) + " MiB of memory");
     }
     checkTime();
   }
 
-  /** Counts printed bytes. */
+  /** Adds the given number of bytes to the size of the printed output. */
   void printed(long bytes) {
     textBytes += bytes;
     if (textBytes > TEXT_BYTES_MAX) {
-      throw new LimitException("its YAML has more than " + (TEXT_BYTES_MAX >> 20) + " MiB");
+      throw new LimitException("its YAML is larger than " + (TEXT_BYTES_MAX >> 20) + " MiB");
     }
     checkTime();
   }
 
   private void checkTime() {
     if (System.nanoTime() - endNanos > 0) {
-      throw new LimitException("it takes more than " + TIME_MAX.toSeconds() + " s");
+      throw new LimitException("processing it takes more than " + TIME_MAX.toSeconds() + " s");
     }
   }
 }

@@ -9,11 +9,17 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 
-/** Says what a put has changed, and who did it. Hidden values stay hidden. */
+/**
+ * Summarizes which fields a put changed, and which field manager changed them. The summary never
+ * reveals hidden values.
+ */
 public final class ChangeSummary {
   private static final int DIFFERENCES_MAX = 5;
 
-  /** Bytes of a value other than an object that is compared. Parsing it as YAML is slow. */
+  /**
+   * The maximum size, in bytes, up to which values other than Kubernetes objects are compared. The
+   * limit exists because parsing them as YAML is slow.
+   */
   private static final int TEXT_BYTES_MAX = 64 << 10;
 
   /** Annotations that change as a consequence of other fields. */
@@ -32,7 +38,7 @@ public final class ChangeSummary {
 
   private ChangeSummary() {}
 
-  /** Explains the first value of a key. */
+  /** Summarizes the creation of a key. */
   public static Explanation.Builder ofCreation(ByteString key, ByteString value) {
     Explanation.Builder summary = Explanation.newBuilder();
     KubernetesObject object = KubernetesObject.of(key, value);
@@ -43,13 +49,15 @@ public final class ChangeSummary {
             .setManager(object.managers().changerSince(ManagedFields.NONE, List.of(), false));
   }
 
-  /** Explains the deletion of a value. */
+  /** Summarizes the deletion of a key. */
   public static Explanation.Builder ofDeletion(ByteString key, ByteString value) {
     KubernetesObject object = KubernetesObject.of(key, value);
     return Explanation.newBuilder().setGenerated(object != null && Manifests.isRoutine(object));
   }
 
-  /** Explains a later value. Values that can't be decoded have no differences. */
+  /**
+   * Summarizes an update of a key. No differences are reported for values that can't be decoded.
+   */
   public static Explanation.Builder of(
       ByteString key, ByteString before, ByteString after, boolean showSecrets) {
     Explanation.Builder summary = Explanation.newBuilder();
@@ -66,7 +74,8 @@ public final class ChangeSummary {
             summary);
       }
     } catch (IOException | LimitException e) {
-      // The key's page shows the value with the reason.
+      // The error can be ignored here, because the key's own page shows the value along with the
+      // reason.
     }
     return summary;
   }
@@ -85,7 +94,7 @@ public final class ChangeSummary {
     summary.setManager(now.managers().changerSince(old.managers(), path, summary.getStatusOnly()));
   }
 
-  /** Returns the steps to the first field that differs. */
+  /** Adds the differences to the summary, and returns the path of the first field that differs. */
   private static List<String> addDifferences(
       KubernetesObject old, KubernetesObject now, boolean hidden, Explanation.Builder summary)
       throws IOException {
@@ -124,7 +133,8 @@ public final class ChangeSummary {
   }
 
   /**
-   * Moves the status into a tree of its own. Both trees keep a field, so neither counts as a value.
+   * Moves the status into a separate tree. Both trees keep at least one field, so that neither is
+   * treated as a single value.
    */
   private static JsonObject takeStatus(JsonObject tree) {
     JsonObject taken = new JsonObject();

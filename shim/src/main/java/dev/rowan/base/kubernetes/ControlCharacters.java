@@ -2,11 +2,14 @@ package dev.rowan.base.kubernetes;
 
 import java.util.function.IntFunction;
 
-/** Characters that a terminal obeys, that end a line, or that change the order of others. */
+/** Detects characters that control a terminal, break a line, or change the direction of text. */
 public final class ControlCharacters {
   private ControlCharacters() {}
 
-  /** C0, DEL, C1, the line and paragraph separators, and Unicode's Bidi_Control. */
+  /**
+   * Returns whether the character is a C0 or C1 control, DEL, a line or paragraph separator, or in
+   * Unicode's Bidi_Control set.
+   */
   static boolean contains(int c) {
     return Character.isISOControl(c)
         || c == 0x061C
@@ -16,7 +19,7 @@ public final class ControlCharacters {
         || (c >= 0x2066 && c <= 0x2069);
   }
 
-  /** Replaces each control character in a text. */
+  /** Replaces each control character in a string. */
   public static String replace(String text, IntFunction<String> replacement) {
     StringBuilder replaced = new StringBuilder();
     int from = 0;

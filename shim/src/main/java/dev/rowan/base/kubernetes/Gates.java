@@ -5,9 +5,10 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 
 /**
- * Objects that others need, and that may also refuse them. A namespace may enforce a level of Pod
- * Security, and a LimitRange has both defaults and bounds. The manifests apply such a gate twice:
- * open before the workloads, and whole at the end.
+ * Handles gates: objects that other objects depend on, but that can also cause them to be rejected.
+ * A namespace may enforce a Pod Security level, and a LimitRange has bounds as well as defaults.
+ * The manifests therefore apply a gate twice: without its restrictions before the workloads, and in
+ * full at the end.
  */
 final class Gates {
   private static final String ENFORCE = "pod-security.kubernetes.io/enforce";
@@ -15,14 +16,16 @@ final class Gates {
 
   private Gates() {}
 
-  /** Whether an object has a part that may refuse others. */
+  /**
+   * Returns whether the object contains a restriction that can cause other objects to be rejected.
+   */
   static boolean isGate(KubernetesObject object) {
     JsonObject tree =
         object.is("", "Namespace") || object.is("", "LimitRange") ? object.tree() : null;
     return tree != null && open(tree);
   }
 
-  /** Removes that part from a gate. Returns whether there was one. */
+  /** Removes the restrictions from a gate, and returns whether it had any. */
   static boolean open(JsonObject gate) {
     if (Json.text(gate, "kind").equals("Namespace")) {
       return Json.object(gate, "metadata", "labels").remove(ENFORCE) != null;

@@ -6,21 +6,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises objects that Kubernetes generates, and objects that are only records or requests.
- * Applying them again is useless, rejected or harmful.
+ * Recognizes objects that Kubernetes generates, and objects that are only records or requests.
+ * Reapplying such an object would be useless, be rejected, or cause harm.
  */
 final class GeneratedObjects {
   private static final Set<String> RECORDS =
       Set.of(
           "Event",
-          // The reports of nodes and drivers.
+          // These kinds are status reports from nodes and drivers.
           "LeaseCandidate",
           "CSINode",
           "CSIStorageCapacity",
           "ResourceSlice",
           "StorageVersion",
           "VolumeAttachment",
-          // Addresses that kube-apiserver has given to Services.
+          // These kinds record the addresses that kube-apiserver has allocated to Services.
           "IPAddress",
           "RangeAllocation");
 
@@ -33,7 +33,7 @@ final class GeneratedObjects {
           "ResourcePoolStatusRequest",
           "StorageVersionMigration");
 
-  /** The kinds that each of Kubernetes' own controllers creates. */
+  /** The kinds of object that each built-in Kubernetes controller creates. */
   private static final Map<String, Set<String>> CREATED_BY =
       Map.of(
           "Deployment", Set.of("ReplicaSet"),
@@ -52,8 +52,8 @@ final class GeneratedObjects {
   private GeneratedObjects() {}
 
   /**
-   * Whether the object's controller is one of Kubernetes' own, and creates such objects. Other
-   * controllers may only have adopted an object that a person wrote.
+   * Returns whether the object's controller is a built-in controller that creates objects of this
+   * kind. Any other controller may merely have adopted an object that a user created.
    */
   static boolean hasOwnController(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
@@ -62,13 +62,16 @@ final class GeneratedObjects {
         && CREATED_BY.getOrDefault(controller.kind(), Set.of()).contains(object.kind());
   }
 
-  /** Why an object can't be applied, whatever else exists; null if it can. */
+  /**
+   * Returns the reason why an object can't be applied, regardless of which other objects exist, or
+   * null if it can be applied.
+   */
   static @Nullable Omission omission(KubernetesObject object, JsonObject tree) {
     if (!object.isBuiltIn()) {
       return null;
     }
     String kind = object.kind();
-    // kube-apiserver keeps records of its own as Endpoints without a name.
+    // kube-apiserver stores some internal records as unnamed Endpoints objects.
     if (RECORDS.contains(kind) || object.name().isEmpty()) {
       return Omission.RECORD;
     }
@@ -105,8 +108,8 @@ final class GeneratedObjects {
           isOfApiserver(object)
               || Json.text(labels, "endpointslice.kubernetes.io/managed-by")
                   .endsWith("-controller.k8s.io");
-      // Generated for one pod. A pod doesn't start unless it owns the claim of its ephemeral
-      // volume.
+      // Such a claim is generated for a single pod, and a pod doesn't start unless it owns the
+      // claim of its ephemeral volume.
       case "PersistentVolumeClaim", "ResourceClaim" -> object.controller().kind().equals("Pod");
 
       case "Pod" -> annotations.has("kubernetes.io/config.mirror");
@@ -120,8 +123,8 @@ final class GeneratedObjects {
   }
 
   /**
-   * Whether this is the default account that every namespace gets. A modified one stays in the
-   * manifests.
+   * Returns whether this is the unmodified default service account that every namespace gets. A
+   * modified default account is kept in the manifests.
    */
   private static boolean isPlainDefault(
       KubernetesObject account, JsonObject tree, JsonObject labels, JsonObject annotations) {
@@ -133,7 +136,10 @@ final class GeneratedObjects {
         && !tree.has("automountServiceAccountToken");
   }
 
-  /** The disk of such a volume is deleted with it. */
+  /**
+   * Returns whether the volume is being deleted under the Delete reclaim policy, which deletes its
+   * disk as well.
+   */
   private static boolean isWithoutDisk(JsonObject volume) {
     return Json.object(volume, "metadata").has("deletionTimestamp")
         && Json.text(Json.object(volume, "spec"), "persistentVolumeReclaimPolicy").equals("Delete");
@@ -144,8 +150,9 @@ final class GeneratedObjects {
   }
 
   /**
-   * Whether a pod has finished, and would repeat its work. The kubelet also ends every deleted pod.
-   * But a pod that always restarts was running until its deletion.
+   * Returns whether a pod has finished, so that recreating it would repeat its work. The kubelet
+   * also moves every deleted pod to a terminal phase, but a deleted pod whose restart policy is
+   * Always was running until its deletion, and doesn't count as finished.
    */
   private static boolean hasEnded(JsonObject pod) {
     String phase = Json.text(Json.object(pod, "status"), "phase");

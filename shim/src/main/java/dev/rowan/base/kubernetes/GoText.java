@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats times, durations and numbers as Go does. */
 final class GoText {
-  /** The first second of year 1: Go's zero time. */
+  /** Go's zero time (the first second of year 1), in seconds since the Unix epoch. */
   private static final long NO_TIME = -62_135_596_800L;
 
-  /** The range of Go's int64 and uint64. */
+  /** The lower bound of the range that Go's int64 and uint64 cover together. */
   private static final BigDecimal INTEGER_MIN = BigDecimal.valueOf(Long.MIN_VALUE);
 
   private static final BigDecimal INTEGER_MAX = new BigDecimal("18446744073709551615");
@@ -26,7 +26,7 @@ final class GoText {
 
   private GoText() {}
 
-  /** Whether a JSON number is an integer that certainly fits into a long. */
+  /** Returns whether a JSON number is an integer that is guaranteed to fit in a long. */
   static boolean isShortInteger(String json) {
     if (json.length() > LONG_DIGITS) {
       return false;
@@ -39,21 +39,21 @@ final class GoText {
     return true;
   }
 
-  /** A time, from its seconds since 1970 in field 1. */
+  /** Formats a timestamp whose field 1 contains the seconds since the Unix epoch. */
   static JsonElement time(long @Nullable [] fields) {
     return fields == null || fields[1] == NO_TIME
         ? JsonNull.INSTANCE
         : new JsonPrimitive(Instant.ofEpochSecond(fields[1]).toString());
   }
 
-  /** As {@link #time}, with nanoseconds in field 2. */
+  /** Formats a timestamp like {@link #time}, but also reads the nanoseconds in field 2. */
   static JsonElement microTime(long @Nullable [] fields) {
     return fields == null || fields[1] == NO_TIME
         ? JsonNull.INSTANCE
         : new JsonPrimitive(MICROSECONDS.format(Instant.ofEpochSecond(fields[1], fields[2])));
   }
 
-  /** Such as 1h0m0.5s, from nanoseconds in field 1. */
+  /** Formats a duration whose field 1 contains nanoseconds, for example as 1h0m0.5s. */
   static String duration(long @Nullable [] fields) {
     if (fields == null || fields[1] == 0) {
       return "0s";
@@ -80,7 +80,10 @@ final class GoText {
     return number.stripTrailingZeros().toPlainString();
   }
 
-  /** A JSON number as YAML: integers in full, others such as 1.5 and 1.5e+06. */
+  /**
+   * Formats a JSON number for YAML. Integers are written out in full, and other numbers in a form
+   * such as 1.5 or 1.5e+06.
+   */
   static String number(String json) {
     if (isShortInteger(json)) {
       return Long.toString(Long.parseLong(json));

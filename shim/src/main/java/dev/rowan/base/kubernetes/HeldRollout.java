@@ -7,15 +7,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workload that keeps pods on an older template than its own. Its controller cannot recreate that
- * state. So the objects that hold the state come back too, and the controller adopts them.
+ * A rollout that is on hold: the workload keeps some pods on an older template than its current
+ * one. The controller cannot recreate that state, so the objects that represent it are restored as
+ * well, and the controller adopts them.
  *
- * @param newest the name of a StatefulSet's newest revision; empty for other kinds
+ * @param newest the name of a StatefulSet's latest revision; empty for other kinds
  */
 record HeldRollout(String newest) {
   private static final String REVISION_LABEL = "controller-revision-hash";
 
-  /** Returns null unless the object holds a rollout. */
+  /** Returns the object's rollout if it is on hold, and null otherwise. */
   static @Nullable HeldRollout of(KubernetesObject object, JsonObject tree) {
     JsonObject spec = Json.object(tree, "spec");
     JsonObject status = Json.object(tree, "status");
@@ -24,7 +25,7 @@ record HeldRollout(String newest) {
     boolean held =
         object.group().equals("apps")
             && switch (object.kind()) {
-              // A paused Deployment creates no ReplicaSet.
+              // A paused Deployment does not create a ReplicaSet.
               case "Deployment" -> Json.text(spec, "paused").equals("true");
               case "StatefulSet" ->
                   (manual || hasPartition(spec))
@@ -46,7 +47,10 @@ record HeldRollout(String newest) {
     return Objects.requireNonNullElse(Longs.tryParse(Json.text(from, field)), 0L);
   }
 
-  /** Whether the workload needs an object that it controls. It recreates the newest revision. */
+  /**
+   * Returns whether an object that the workload controls has to be restored. Objects of the latest
+   * revision don't, because the controller recreates them.
+   */
   boolean needs(KubernetesObject dependent) {
     JsonObject tree = newest.isEmpty() ? null : dependent.tree();
     return tree == null
@@ -54,11 +58,14 @@ record HeldRollout(String newest) {
             || Json.text(Json.object(tree, "metadata", "labels"), REVISION_LABEL).equals(newest));
   }
 
-  /** Says how a workload comes back. A StatefulSet names its old revision only in its status. */
+  /**
+   * Adds a note to the entry that explains how the workload is restored. A StatefulSet also needs a
+   * patch command, because it records its old revision only in its status.
+   */
   static void describe(KubernetesObject workload, JsonObject tree, ManifestEntry.Builder entry) {
     JsonObject spec = Json.object(tree, "spec");
     if (workload.kind().equals("Deployment")) {
-      entry.addChanges("It is paused, and comes back with its ReplicaSets.");
+      entry.addChanges("It is paused, and is restored together with its ReplicaSets.");
     } else if (workload.kind().equals("StatefulSet") && hasPartition(spec)) {
       JsonObject patch = new JsonObject();
       patch.add("status", new JsonObject());
@@ -67,7 +74,9 @@ record HeldRollout(String newest) {
               "currentRevision", Metadata.name(Json.object(tree, "status"), "currentRevision"));
       entry
           .addChanges(
-              "Its partition keeps pods on an older revision, and they come back too. Until you patch its status, their successors get the newest revision.")
+              "Its partition keeps pods on an older revision, so those pods are restored "
+                  + "too. Until you patch its status, their replacements get the latest "
+                  + "revision.")
           .addCommands(
               Shell.line(
                   "kubectl",
@@ -82,7 +91,8 @@ record HeldRollout(String newest) {
                   patch.toString()));
     } else {
       entry.addChanges(
-          "It updates pods only when they are deleted, so its older pods come back too.");
+          "It updates pods only when they are deleted, so its older pods are restored "
+              + "too.");
     }
   }
 }

@@ -16,9 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Reads JSON trees. Reading throws a {@link LimitException} beyond a limit. */
+/** Parses JSON into trees. Parsing throws a {@link LimitException} when a limit is exceeded. */
 final class Json {
-  /** Most levels that the search for an object's name skips. Kubernetes accepts no more. */
+  /**
+   * The maximum nesting depth of the fields that are skipped while searching for an object's name.
+   * Kubernetes doesn't accept deeper nesting either.
+   */
   private static final int SKIPPED_DEPTH_MAX = 10_000;
 
   private static final Set<String> TYPE = Set.of("apiVersion", "kind");
@@ -28,9 +31,9 @@ final class Json {
   private Json() {}
 
   /**
-   * Reads a value.
+   * Parses a JSON value.
    *
-   * @throws IOException if it isn't JSON
+   * @throws IOException if the input is not valid JSON
    */
   static JsonElement parse(ByteString json, Budget budget) throws IOException {
     try (JsonReader reader = reader(json)) {
@@ -50,7 +53,7 @@ final class Json {
 
   private static void requireEnd(JsonReader reader) throws IOException {
     if (reader.peek() != JsonToken.END_DOCUMENT) {
-      throw new IOException("something follows the value");
+      throw new IOException("unexpected data after the value");
     }
   }
 
@@ -101,11 +104,12 @@ final class Json {
   }
 
   /**
-   * Reads the fields that identify an object, without a tree of its other fields.
+   * Reads the fields that identify an object, without building a tree of its other fields.
    *
-   * @param json begins with a brace
-   * @param head receives the fields; after a failure, it has the fields that were read so far
-   * @throws IOException if the value isn't JSON
+   * @param json the input, which starts with an opening brace
+   * @param head receives the fields; after a failure, it contains the fields that were read up to
+   *     that point
+   * @throws IOException if the input is not valid JSON
    */
   static void readHead(ByteString json, JsonObject head) throws IOException {
     try (JsonReader reader = reader(json)) {
@@ -139,7 +143,7 @@ final class Json {
     reader.endObject();
   }
 
-  /** The object at a path of names, or an empty one if there is none. */
+  /** Returns the object at the given path of field names, or an empty object if there is none. */
   static JsonObject object(JsonObject from, String... path) {
     JsonObject object = from;
     for (String name : path) {
@@ -148,7 +152,7 @@ final class Json {
     return object;
   }
 
-  /** The objects of a list, or none. */
+  /** Returns the objects in the named array, or an empty list if there is no such array. */
   static List<JsonObject> objects(JsonObject from, String name) {
     List<JsonObject> objects = new ArrayList<>();
     if (from.get(name) instanceof JsonArray array) {
@@ -161,7 +165,7 @@ final class Json {
     return objects;
   }
 
-  /** A text, or "" if there is none. */
+  /** Returns the named field as a string, or "" if it is missing or not a scalar. */
   static String text(JsonObject from, String name) {
     JsonElement value = from.get(name);
     return value != null && value.isJsonPrimitive() ? value.getAsString() : "";

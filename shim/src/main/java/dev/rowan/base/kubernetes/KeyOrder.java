@@ -3,13 +3,16 @@ package dev.rowan.base.kubernetes;
 import java.util.Comparator;
 
 /**
- * The order in which kubectl prints keys: letters last, and numbers in texts by their value, such
- * as a2, a10, aa.
+ * The order in which kubectl prints keys. Letters sort after other characters, and embedded numbers
+ * sort by value, as in a2, a10, aa.
  */
 enum KeyOrder implements Comparator<String> {
   INSTANCE;
 
-  /** Digits that count. One key with a million digits would slow down every comparison. */
+  /**
+   * The maximum number of digits that are compared by value. Without a limit, a single key with a
+   * million digits would slow down every comparison.
+   */
   private static final int DIGITS_MAX = 32;
 
   @Override
@@ -22,7 +25,7 @@ enum KeyOrder implements Comparator<String> {
     return Integer.compare(a.length(), b.length());
   }
 
-  /** Compares two texts that differ from a character on. */
+  /** Compares two strings whose first difference is at the given index. */
   private static int compareAt(String a, String b, int at) {
     boolean letterA = Character.isLetter(a.charAt(at));
     boolean letterB = Character.isLetter(b.charAt(at));
@@ -39,7 +42,7 @@ enum KeyOrder implements Comparator<String> {
     return endA != endB ? Integer.compare(endA, endB) : Integer.compare(a.charAt(at), b.charAt(at));
   }
 
-  /** Whether a digit other than 0 comes before. */
+  /** Returns whether the digits directly before the given index include a non-zero digit. */
   private static boolean isInsideNumber(String text, int at) {
     for (int i = at - 1; i >= 0 && Character.isDigit(text.charAt(i)); i--) {
       if (text.charAt(i) != '0') {

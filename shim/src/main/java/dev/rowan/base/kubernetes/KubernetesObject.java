@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in YAML, or
- * encrypted. It holds the value and decodes it whenever it is printed, within a {@link Budget}.
- * Immutable.
+ * A Kubernetes object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in
+ * YAML, or encrypted. An instance keeps the raw value, and decodes it within the limits of a {@link
+ * Budget} each time it is printed. Immutable.
  */
 public final class KubernetesObject {
   /** The prefix of a runtime.Unknown message, which wraps the object's own message. */
@@ -21,7 +21,10 @@ public final class KubernetesObject {
 
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
 
-  /** Such as aescbc:v1:key1 or kms:v2:vault, between the prefix and the encrypted bytes. */
+  /**
+   * Matches the provider, such as aescbc:v1:key1 or kms:v2:vault, which appears between the prefix
+   * and the ciphertext.
+   */
   private static final Pattern PROVIDER = Pattern.compile("[a-z]+(:[^:\\p{Cc}]+){0,2}(?=:)");
 
   private static final int PROVIDER_BYTES_MAX = 300;
@@ -38,10 +41,10 @@ public final class KubernetesObject {
   private final Metadata metadata;
   private final Format format;
 
-  /** The object's message or text, or the encrypted value. */
+  /** The object's protobuf message or text, or the encrypted value. */
   private final ByteString content;
 
-  /** Empty if it isn't known. */
+  /** The key under which the object is stored, or empty if the key is unknown. */
   private final ByteString key;
 
   private KubernetesObject(
@@ -59,12 +62,15 @@ public final class KubernetesObject {
     this.key = key;
   }
 
-  /** The object in a value whose key isn't known, or null. */
+  /**
+   * Returns the object in a value whose key is unknown, or null if the value is not recognized as
+   * an object.
+   */
   public static @Nullable KubernetesObject of(ByteString value) {
     return of(ByteString.EMPTY, value);
   }
 
-  /** The object in a value of the store, or null if Rowan finds none. */
+  /** Returns the object in a stored value, or null if the value is not recognized as an object. */
   public static @Nullable KubernetesObject of(ByteString key, ByteString value) {
     if (value.startsWith(ENCRYPTED)) {
       return new KubernetesObject("", "", Metadata.NONE, Format.ENCRYPTED, value, key);
@@ -130,8 +136,9 @@ public final class KubernetesObject {
   }
 
   /**
-   * A text beyond a limit counts as an object if its kind was read before the limit. A damaged
-   * Secret counts as an object too.
+   * Returns the object in a JSON or YAML value, or null if there is none. A value that exceeds a
+   * limit is still treated as an object if its kind was read before the limit was reached. So is a
+   * damaged Secret.
    */
   private static @Nullable KubernetesObject ofText(ByteString key, ByteString text, Format format) {
     JsonObject head = new JsonObject();
@@ -145,7 +152,7 @@ public final class KubernetesObject {
     } catch (IOException e) {
       damaged = true;
     } catch (LimitException e) {
-      // Printing reaches the limit again, and names it.
+      // This can be ignored here, because printing the object hits the same limit and reports it.
     }
     String apiVersion = ServedVersion.of(Json.text(head, "apiVersion"));
     String kind = Json.text(head, "kind");
@@ -157,54 +164,64 @@ public final class KubernetesObject {
     return damaged && !object.is("", "Secret") ? null : object;
   }
 
-  /** Such as apps/v1; empty if the object is encrypted. */
+  /** Returns the API version, such as apps/v1, or an empty string if the object is encrypted. */
   public String apiVersion() {
     return apiVersion;
   }
 
-  /** Such as Deployment; empty if the object is encrypted. */
+  /** Returns the kind, such as Deployment, or an empty string if the object is encrypted. */
   public String kind() {
     return kind;
   }
 
-  /** Empty if the object has none, or is encrypted. */
+  /** Returns the namespace, or an empty string if the object has none or is encrypted. */
   public String namespace() {
     return metadata.namespace();
   }
 
-  /** Empty if the object is encrypted. */
+  /** Returns the name, or an empty string if the object is encrypted. */
   public String name() {
     return metadata.name();
   }
 
   /**
-   * Distinguishes an object from a later one of the same name. Empty if the object is encrypted.
+   * Returns the UID, which distinguishes the object from a later one with the same name. The UID is
+   * empty if the object is encrypted.
    */
   public String uid() {
     return metadata.uid();
   }
 
-  /** The provider and key that the object is encrypted with, such as aescbc:v1:key1, or null. */
+  /**
+   * Returns the provider and key with which the object is encrypted, such as aescbc:v1:key1, or
+   * null if it isn't encrypted.
+   */
   public @Nullable String encryption() {
     return format == Format.ENCRYPTED ? provider(content) : null;
   }
 
-  /** Whether its values are hidden unless a user requests them. */
+  /**
+   * Returns whether the object is treated as a Secret, whose values are hidden unless the user asks
+   * to see them.
+   */
   public boolean isSecret() {
     return format != Format.ENCRYPTED && (is("", "Secret") || Lookalikes.isAtSecretKey(key, this));
   }
 
-  /** Whether the value is YAML already, which people can read as it is. */
+  /**
+   * Returns whether the value is stored as YAML, and is therefore human-readable without
+   * conversion.
+   */
   public boolean isYaml() {
     return format == Format.YAML;
   }
 
   /**
-   * The object as kubectl prints it, but without its resourceVersion. That field is the revision,
-   * and isn't stored in the value. An object that is damaged or beyond a limit is shown as it is
-   * stored, with a comment that says why.
+   * Returns the object as kubectl prints it, but without resourceVersion, because that field is the
+   * revision and isn't stored in the value. An object that is damaged or exceeds a limit is shown
+   * in its stored form, with a comment that explains why.
    *
-   * @param showSecrets whether the values of Secrets are shown
+   * @param showSecrets whether to show the values of Secrets
    */
   public String toYaml(boolean showSecrets) {
     boolean hidden = !showSecrets && isSecret();
@@ -222,12 +239,15 @@ public final class KubernetesObject {
     }
   }
 
-  /** Empty if it isn't known. */
+  /** Returns the key under which the object is stored, or an empty key if it is unknown. */
   ByteString key() {
     return key;
   }
 
-  /** Whether somebody has deleted the object, and Kubernetes hasn't removed it yet. */
+  /**
+   * Returns whether deletion of the object has been requested, but Kubernetes hasn't removed it
+   * yet.
+   */
   public boolean isTerminating() {
     return metadata.terminating();
   }
@@ -236,27 +256,33 @@ public final class KubernetesObject {
     return metadata.hasFinalizers();
   }
 
-  /** Bytes of the value that is held. */
+  /** Returns the size in bytes of the value that this instance keeps in memory. */
   long bytes() {
     return content.size();
   }
 
-  /** A copy with only the identity of the object and of its controller. */
+  /** Returns a copy that keeps only the identity of the object and of its controller. */
   public KubernetesObject withoutValue() {
     return new KubernetesObject(apiVersion, kind, metadata, format, ByteString.EMPTY, key);
   }
 
-  /** The object that controls this one. Its texts are empty if there is none. */
+  /**
+   * Returns the reference to the object's controller. All its fields are empty if the object has no
+   * controller.
+   */
   Metadata.Owner controller() {
     return metadata.controller();
   }
 
-  /** Whether the object has this API group and kind, in any version. The group of Pods is "". */
+  /**
+   * Returns whether the object has the given API group and kind, in any version. The core group,
+   * which includes Pods, is "".
+   */
   boolean is(String group, String ofKind) {
     return kind.equals(ofKind) && group().equals(group);
   }
 
-  /** Whether it isn't a custom resource. */
+  /** Returns whether the object is of a built-in kind rather than a custom resource. */
   boolean isBuiltIn() {
     return group().equals("apiextensions.k8s.io") || MessageTypes.of(apiVersion, kind) != null;
   }
@@ -265,7 +291,7 @@ public final class KubernetesObject {
     return apiVersion.substring(0, Math.max(0, apiVersion.indexOf('/')));
   }
 
-  /** As {@link #decode}, or null if that fails. */
+  /** Decodes the object like {@link #decode}, but returns null on failure. */
   @Nullable JsonObject tree() {
     try {
       return decode();
@@ -275,10 +301,10 @@ public final class KubernetesObject {
   }
 
   /**
-   * A new tree of the object, without managed fields.
+   * Decodes the object into a new tree, omitting its managed fields.
    *
    * @throws IOException if the object is encrypted, damaged, or of an unknown kind
-   * @throws LimitException if it is beyond a limit
+   * @throws LimitException if the object exceeds a limit
    */
   JsonObject decode() throws IOException {
     JsonObject tree = storedTree();
@@ -287,7 +313,10 @@ public final class KubernetesObject {
     return tree;
   }
 
-  /** Who has set which fields. Empty if the object doesn't say, or can't be decoded. */
+  /**
+   * Returns the object's managed fields. The result is empty if the object has none or can't be
+   * decoded.
+   */
   ManagedFields managers() {
     try {
       return format == Format.PROTOBUF

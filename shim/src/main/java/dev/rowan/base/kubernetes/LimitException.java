@@ -1,8 +1,8 @@
 package dev.rowan.base.kubernetes;
 
 /**
- * A value exceeds a limit. The message completes a sentence after "because", and never quotes the
- * value.
+ * Thrown when a value exceeds a limit. The message is a clause that can follow the word "because",
+ * and it never quotes the value.
  */
 public final class LimitException extends RuntimeException {
   private static final long serialVersionUID = 1;

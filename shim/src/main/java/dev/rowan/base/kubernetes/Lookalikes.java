@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * Recognises objects and Secrets that can't be decoded, by their keys and bytes: those in CBOR,
- * damaged ones, and those beyond a limit. In doubt, a value counts as a Secret.
+ * Uses keys and raw bytes to recognize objects and Secrets that can't be decoded because they are
+ * in CBOR, are damaged, or exceed a limit. When in doubt, a value is treated as a Secret.
  */
 public final class Lookalikes {
   /** The prefix of the values that kube-apiserver stores with CBORServingAndStorage. */
@@ -14,24 +14,39 @@ public final class Lookalikes {
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
 
-  /** A Secret's key below any --etcd-prefix. Other programs may have such keys too. */
+  /**
+   * Matches the key of a Secret under any --etcd-prefix. Other applications may use keys of this
+   * form too.
+   */
   private static final Pattern SECRET_KEY = Pattern.compile("/secrets/[^/]++/[^/]++\\z");
 
-  /** The type in protobuf, also in the base64 that kube-apiserver wrote to etcd 2. */
+  /**
+   * Matches the type of a Secret in protobuf, including the base64 form that kube-apiserver wrote
+   * to etcd 2.
+   */
   private static final Pattern IN_PROTOBUF =
       Pattern.compile("\\x02v1\\x12\\x06Secret|\\AazhzAAoMCgJ2MRIGU2VjcmV0");
 
-  /** The kind in JSON and YAML, or in CBOR after the header of a string of six bytes. */
+  /**
+   * Matches the kind Secret in JSON and YAML, and in CBOR, where it follows the header of a
+   * six-byte string.
+   */
   private static final Pattern KIND =
       Pattern.compile("kind(?:[\\s\"':]++Secret\\b|[Ff]Secret|[Xx]\\x06Secret)");
 
-  /** The version, in each format. Custom resources of the kind Secret have a group before it. */
+  /**
+   * Matches the apiVersion v1 in each format. Custom resources of the kind Secret don't match,
+   * because their version is prefixed with a group.
+   */
   private static final Pattern VERSION =
       Pattern.compile("apiVersion(?:[\\s\"':]++v1\\b|[Bb]v1|[Xx]\\x02v1)");
 
   private Lookalikes() {}
 
-  /** Whether a value that isn't a {@link KubernetesObject} must be hidden. */
+  /**
+   * Returns whether a value that isn't a {@link KubernetesObject} may be a Secret, and must
+   * therefore be hidden.
+   */
   public static boolean mayBeSecret(ByteString key, ByteString value) {
     if (key.startsWith(SECRETS)) {
       return !value.isEmpty();
@@ -50,7 +65,10 @@ public final class Lookalikes {
             && (text.contains("data") || text.contains("stringData")));
   }
 
-  /** Whether an object of another kind has a Secret's key. Its kind may be damaged. */
+  /**
+   * Returns whether an object of another kind is stored under the key of a Secret, in which case
+   * its kind may be damaged.
+   */
   static boolean isAtSecretKey(ByteString key, KubernetesObject object) {
     return key.startsWith(SECRETS)
         || (SECRET_KEY.matcher(characters(key)).find()
@@ -58,7 +76,7 @@ public final class Lookalikes {
             && !object.isBuiltIn());
   }
 
-  /** Whether a value looks like one that kube-apiserver wrote. */
+  /** Returns whether a value looks as if kube-apiserver wrote it. */
   static boolean mayBeObject(ByteString value) {
     return value.startsWith(KubernetesObject.PROTOBUF)
         || value.startsWith(CBOR)
@@ -69,7 +87,7 @@ public final class Lookalikes {
     return characters(value).contains("apiVersion");
   }
 
-  /** One character for each byte. */
+  /** Converts the bytes to a string with one character per byte. */
   private static String characters(ByteString bytes) {
     return bytes.toString(StandardCharsets.ISO_8859_1);
   }

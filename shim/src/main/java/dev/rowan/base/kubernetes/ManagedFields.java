@@ -17,33 +17,39 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * An object's managedFields: which client has set which fields. Fields that kube-apiserver or the
- * scheduler assign belong to no manager.
+ * An object's managedFields, which record which client set which fields. Fields that kube-apiserver
+ * or the scheduler assigns have no manager.
  */
 record ManagedFields(List<Entry> entries) {
   static final ManagedFields NONE = new ManagedFields(List.of());
 
-  /** The manager of {@code kubectl apply --server-side}. */
+  /** The field manager that {@code kubectl apply --server-side} uses. */
   private static final String KUBECTL = "kubectl";
 
-  /** The numbers of metadata in each kind's message, and of managedFields in ObjectMeta. */
+  /**
+   * The protobuf field numbers of metadata in the message of every kind, and of managedFields in
+   * ObjectMeta.
+   */
   private static final int METADATA = 1;
 
   private static final int MANAGED_FIELDS = 17;
 
-  /** Fields of an entry. */
+  /** The number of fields in an entry. */
   private static final int ENTRY_FIELDS = 7;
 
-  /** Entries that are read. Kubernetes merges all but ten managers that update an object. */
+  /**
+   * The maximum number of entries to read. Kubernetes keeps at most ten separate entries for
+   * updates of an object, and merges the rest.
+   */
   private static final int ENTRIES_MAX = 10_000;
 
-  /** One manager's fields, as JSON has them. */
+  /** The entry of one field manager, in its JSON form. */
   record Entry(JsonObject json) {
     String manager() {
       return Metadata.name(json, "manager");
     }
 
-    /** In RFC 3339, so later times compare as greater. */
+    /** Returns the timestamp in RFC 3339 format, so that string order is chronological order. */
     String time() {
       return Json.text(json, "time");
     }
@@ -60,7 +66,7 @@ record ManagedFields(List<Entry> entries) {
       return isApply() && manager().equals(KUBECTL);
     }
 
-    /** Distinguishes the entries of one object. */
+    /** Returns a string that identifies this entry among the entries of its object. */
     String identity() {
       return manager() + " " + isApply() + " " + Json.text(json, "subresource");
     }
@@ -76,8 +82,8 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * Reads the message of any kind. {@link MessageTypes} lacks these fields, since nobody prints
-   * them.
+   * Reads the managed fields from the protobuf message of any kind. {@link MessageTypes} doesn't
+   * describe these fields, because they are never printed.
    */
   static ManagedFields ofProtobuf(ByteString object) throws IOException {
     List<Entry> entries = new ArrayList<>();
@@ -128,19 +134,25 @@ record ManagedFields(List<Entry> entries) {
     return values;
   }
 
-  /** Whether a client may have chosen a field of the spec. Without managers, it may have. */
+  /**
+   * Returns whether a client may have set the given field of the spec. This is always assumed if
+   * the object has no field managers.
+   */
   boolean mayBeChosen(String specField) {
     return entries.isEmpty()
         || entries.stream()
             .anyMatch(entry -> Json.object(entry.fields(), "f:spec").has("f:" + specField));
   }
 
-  /** Whether a controller writes the status apart from the object, through its subresource. */
+  /** Returns whether a controller writes the status separately, through the status subresource. */
   boolean hasStatusWriter() {
     return entries.stream().anyMatch(Entry::isStatus);
   }
 
-  /** The programs other than kubectl that applied the object on the server, such as helm. */
+  /**
+   * Returns the managers other than kubectl, such as helm, that have used server-side apply on the
+   * object.
+   */
   List<String> appliers() {
     return entries.stream()
         .filter(entry -> entry.isApply() && !entry.isKubectlApply() && !entry.isStatus())
@@ -150,7 +162,10 @@ record ManagedFields(List<Entry> entries) {
         .toList();
   }
 
-  /** Whether kubectl has brought the object back, and so holds the fields of former managers. */
+  /**
+   * Returns whether kubectl has restored the object, and therefore owns fields that belonged to its
+   * former managers.
+   */
   boolean displaces(ManagedFields former) {
     Set<String> known = identities();
     return entries.stream().anyMatch(Entry::isKubectlApply)
@@ -158,7 +173,7 @@ record ManagedFields(List<Entry> entries) {
             .anyMatch(entry -> !entry.isStatus() && !known.contains(entry.identity()));
   }
 
-  /** These entries without kubectl's, and the former entries in its place. */
+  /** Returns these entries with kubectl's entry replaced by the entries of the former managers. */
   JsonArray returnedTo(ManagedFields former) {
     ManagedFields kept =
         new ManagedFields(entries.stream().filter(entry -> !entry.isKubectlApply()).toList());
@@ -181,10 +196,11 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * The manager that made a change; empty if that is uncertain. A change gives its manager's entry
-   * a new time. Times count in seconds, so the holder of a changed field decides otherwise.
+   * Returns the manager that made a change, or an empty string if that is uncertain. A change
+   * normally updates the timestamp of its manager's entry. Timestamps have a resolution of one
+   * second, so if none of them changed, the owner of the changed field is returned instead.
    *
-   * @param path as {@link ValueChanges#firstPath} has it
+   * @param path the path of the changed field, as returned by {@link ValueChanges#firstPath}
    */
   String changerSince(ManagedFields before, List<String> path, boolean status) {
     Map<String, String> times = new HashMap<>();
@@ -193,7 +209,8 @@ record ManagedFields(List<Entry> entries) {
         where(entries, entry -> !entry.time().equals(times.get(entry.identity())));
     String newestBefore = before.newestTime();
     if (renewed.stream().anyMatch(entry -> entry.time().compareTo(newestBefore) < 0)) {
-      // Somebody has put former entries back, as an undelete does.
+      // An entry with an old timestamp means that former entries were restored, for example by an
+      // undelete.
       return "";
     }
     String newest = newestTime();
@@ -221,7 +238,10 @@ record ManagedFields(List<Entry> entries) {
     return entries.stream().filter(wanted).toList();
   }
 
-  /** A field is "f:NAME", and an item "k:" with its keys. An atomic list has no items there. */
+  /**
+   * Returns whether the field set contains the given path. A field is written as "f:NAME", and a
+   * list item as "k:" followed by its keys. The items of an atomic list aren't listed.
+   */
   private static boolean holds(JsonObject fields, List<String> path) {
     if (path.isEmpty()) {
       return true;

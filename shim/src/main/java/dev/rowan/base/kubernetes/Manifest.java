@@ -5,13 +5,16 @@ import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a file of manifests has for one object.
+ * The part of a manifest file that belongs to one object.
  *
- * @param yaml a document or a comment that ends with a line break; empty if the file has nothing
- * @param entry null for the first of an object's two documents
+ * @param yaml a document or a comment, ending with a line break; empty if nothing is written for
+ *     the object
+ * @param entry the report on the object; null for the first document of an object that has two
  */
 public record Manifest(String yaml, @Nullable ManifestEntry entry) {
-  /** An object's document. Comments before it name the changes. */
+  /**
+   * Creates the manifest of an object, preceded by comments that describe the changes made to it.
+   */
   static Manifest of(ManifestEntry entry, String yaml) {
     StringBuilder text = new StringBuilder();
     entry.getChangesList().forEach(change -> text.append(comment(change)));
@@ -19,13 +22,17 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
     return new Manifest(text + yaml, entry);
   }
 
-  /** The file has a comment for an object that is left out, unless Kubernetes generates it. */
+  /**
+   * Creates the placeholder comment for an omitted object. Objects that Kubernetes generates get no
+   * comment.
+   */
   static Manifest without(ManifestEntry.Builder object, Omission why) {
     return without(object, why, "");
   }
 
   /**
-   * The comment for an object that can't be decoded also names its version, which may be the cause.
+   * Creates the placeholder comment for an object that can't be decoded. The comment includes the
+   * API version, because the version may be the cause.
    */
   static Manifest undecoded(KubernetesObject object, Omission why) {
     return without(entry(object), why, object.name().isEmpty() ? "" : object.apiVersion() + " ");
@@ -45,7 +52,10 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
         .setName(object.name());
   }
 
-  /** Names an object, such as "Secret shop/token". The key stands in for an unknown name. */
+  /**
+   * Returns a display name for an object, such as "Secret shop/token". The key is used if the name
+   * is unknown.
+   */
   public static String title(ManifestEntry entry) {
     String namespace = entry.getNamespace();
     if (!entry.getName().isEmpty()) {
@@ -56,7 +66,10 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
         : Undecoded.name(entry.getKey());
   }
 
-  /** A line break in a name would end the comment, and the rest would be applied. */
+  /**
+   * Formats a YAML comment. Control characters are replaced, because a line break in a name would
+   * end the comment, and kubectl would apply the text after it.
+   */
   private static String comment(String text) {
     return "# " + ControlCharacters.replace(text, _ -> "?") + "\n";
   }

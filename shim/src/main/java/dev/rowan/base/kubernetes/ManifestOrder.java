@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The order in which objects are applied: each after the objects that it refers to, and before
- * those that could refuse it. An object may be older than a limit or a policy that forbids it.
+ * Defines the order in which objects are applied. Each object comes after the objects that it
+ * refers to, and before the objects that could cause it to be rejected, because it may predate a
+ * limit or a policy that forbids it.
  */
 final class ManifestOrder {
   private static final List<String> FIRST =
@@ -49,7 +50,10 @@ final class ManifestOrder {
           "CronJob",
           "HorizontalPodAutoscaler");
 
-  /** These kinds may reject or change later objects, or need a running workload. */
+  /**
+   * The kinds that are applied last, because they may reject or modify later objects, or need a
+   * running workload.
+   */
   private static final List<String> LAST =
       List.of(
           "LimitRange",
@@ -63,13 +67,16 @@ final class ManifestOrder {
           "MutatingWebhookConfiguration",
           "ValidatingWebhookConfiguration");
 
-  /** The groups of admission policies that are custom resources. */
+  /** Matches the API groups of admission policies that are custom resources. */
   private static final Pattern POLICIES =
       Pattern.compile("(.+\\.)?(kyverno\\.io|gatekeeper\\.sh|kubewarden\\.io|jspolicy\\.com)");
 
   private ManifestOrder() {}
 
-  /** Custom resources and unlisted kinds rank between the two lists. */
+  /**
+   * Returns the object's position in the order. Custom resources and unlisted kinds rank between
+   * the two lists.
+   */
   static int rank(KubernetesObject object) {
     if (!object.isBuiltIn()) {
       return FIRST.size() + (POLICIES.matcher(object.group()).matches() ? 1 + LAST.size() : 0);
@@ -78,7 +85,7 @@ final class ManifestOrder {
     return first >= 0 ? first : LAST.contains(object.kind()) ? closedRank(object) : FIRST.size();
   }
 
-  /** The rank at which a {@link Gates gate} closes. */
+  /** Returns the rank at which a {@link Gates gate} is applied with its restrictions. */
   static int closedRank(KubernetesObject object) {
     return FIRST.size() + 1 + LAST.indexOf(object.kind());
   }

@@ -18,12 +18,12 @@ final class ManifestPrinter {
     this.volumes = volumes;
   }
 
-  /** Changes an object's tree into its manifest. Returns false if it needs none. */
+  /** Turns an object's tree into its manifest. Returns false if the object needs no manifest. */
   private interface Edit {
     boolean apply(JsonObject tree, ManifestEntry.Builder entry) throws IOException;
   }
 
-  /** The manifest that creates an object. */
+  /** Returns the manifest that creates an object. */
   Manifest created(KubernetesObject object) {
     return print(
         object,
@@ -34,7 +34,10 @@ final class ManifestPrinter {
         });
   }
 
-  /** The manifest of an object that a {@link HeldRollout} needs, and adopts. */
+  /**
+   * Returns the manifest of an object that a {@link HeldRollout} needs. Its owner references are
+   * removed so that the workload adopts it.
+   */
   Manifest held(KubernetesObject object) {
     return print(
         object,
@@ -46,7 +49,10 @@ final class ManifestPrinter {
         });
   }
 
-  /** The first manifest of a {@link Gates gate}. The second one reports on the object. */
+  /**
+   * Returns the first manifest of a {@link Gates gate}, which omits the restrictions. Only the
+   * second manifest has a report entry.
+   */
   Manifest opened(KubernetesObject gate) {
     Manifest opened =
         print(
@@ -56,7 +62,8 @@ final class ManifestPrinter {
               prepare(gate, tree, entry);
               entry.clearChanges();
               entry.addChanges(
-                  "This object comes again at the end, with the parts that may refuse others.");
+                  "This object appears again at the end, with the restrictions that may "
+                      + "reject other objects.");
               return Gates.open(tree);
             });
     return new Manifest(opened.yaml(), null);
@@ -66,7 +73,8 @@ final class ManifestPrinter {
     ManagedFields managers = object.managers();
     if (!owners.update(tree, object.namespace())) {
       entry.addChanges(
-          "Its owner doesn't exist now. Once it does, a second run adds the reference.");
+          "Its owner doesn't exist yet. Once it does, a second run adds the owner "
+              + "reference.");
     }
     if (object.is("", "PersistentVolumeClaim")) {
       volumes.bind(tree, entry);
@@ -78,14 +86,16 @@ final class ManifestPrinter {
     List<String> appliers = managers.appliers();
     if (!appliers.isEmpty()) {
       entry.addChanges(
-          "Its fields belonged to %s, whose next apply conflicts until --output ownership returns them."
+          ("Its fields were managed by %s, whose next apply will conflict until you "
+              + "restore the field managers with --output ownership.")
               .formatted(String.join(" and ", appliers)));
     }
   }
 
   /**
-   * The manifest that gives an object that is back its owners. It has all fields as they are now,
-   * because an apply removes the fields that its manager no longer names.
+   * Returns the manifest that restores the owner references of a recreated object. The manifest
+   * contains all fields with their current values, because an apply removes any field that its
+   * manager omits.
    */
   Manifest owned(KubernetesObject now, KubernetesObject former) {
     return print(
@@ -98,10 +108,11 @@ final class ManifestPrinter {
   }
 
   /**
-   * The object for kubectl replace, with its owners and field managers. An apply can't set
-   * managers.
+   * Returns a manifest for kubectl replace that restores the object's owner references and field
+   * managers. An apply can't be used, because it can't set field managers.
    *
-   * @param revision of the object's last change. kube-apiserver refuses to undo a later one
+   * @param revision the revision of the object's last change, so that kube-apiserver refuses to
+   *     overwrite a later change
    */
   Manifest replaced(KubernetesObject now, long revision, KubernetesObject former) {
     return print(
@@ -115,7 +126,7 @@ final class ManifestPrinter {
           boolean displaced = managers.displaces(formerManagers);
           if (displaced) {
             metadata.add("managedFields", managers.returnedTo(formerManagers));
-            entry.addChanges("It gets its field managers back.");
+            entry.addChanges("Its field managers are restored.");
           }
           return giveOwners(now, tree, former, entry) || displaced;
         });
@@ -126,7 +137,7 @@ final class ManifestPrinter {
       throws IOException {
     boolean given = owners.giveBack(tree, former.decode(), now.namespace());
     if (given) {
-      entry.addChanges("It gets its owners back.");
+      entry.addChanges("Its owner references are restored.");
     }
     return given;
   }
@@ -136,7 +147,7 @@ final class ManifestPrinter {
       JsonObject tree = object.decode();
       boolean hidden = !showSecrets && object.isSecret();
       if (hidden) {
-        SecretValues.hideCopies(tree); // first, because the edit may remove a token
+        SecretValues.hideCopies(tree); // This must come first, because the edit may remove a token.
       }
       ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);
       if (!edit.apply(tree, entry)) {
@@ -147,7 +158,7 @@ final class ManifestPrinter {
         entry.addChanges("The values are hidden. kube-apiserver refuses this Secret without them.");
       }
       if (hidden && SecretValues.removeCopies(tree)) {
-        entry.addChanges("Left out: annotations of this Secret that may hold its values.");
+        entry.addChanges("Left out: annotations of this Secret that may contain its values.");
       }
       return Manifest.of(entry.build(), YamlPrinter.print(tree));
     } catch (IOException e) {

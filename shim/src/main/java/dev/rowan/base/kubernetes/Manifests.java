@@ -18,13 +18,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manifests that restore objects through {@code kubectl apply}. They omit the fields that
- * Kubernetes assigns, and the objects that its own controllers recreate. Each omission has an entry
- * with the reason. Not thread-safe.
+ * Builds manifests that restore objects through {@code kubectl apply}. The manifests omit the
+ * fields that Kubernetes assigns, and the objects that its built-in controllers recreate. Each
+ * omitted object has an entry that states the reason. Not thread-safe.
  */
 public final class Manifests {
   /**
-   * Custom resources come in the order of their creation: admission accepted them in that order.
+   * The order of the documents. Custom resources are sorted by creation revision, because admission
+   * control originally accepted them in that order.
    */
   private static final Comparator<Document> ORDER =
       Comparator.comparingInt(Document::rank)
@@ -34,7 +35,7 @@ public final class Manifests {
           .thenComparing(document -> document.object.namespace())
           .thenComparing(document -> document.object.name());
 
-  /** Bytes of heap that a name in a set takes, without its characters. */
+  /** The heap size in bytes of a name in a set, excluding its characters. */
   private static final int NAME_BYTES = 80;
 
   private final Owners owners = new Owners();
@@ -43,16 +44,19 @@ public final class Manifests {
   private final List<Document> documents = new ArrayList<>();
   private final Set<Manifest> omitted = new LinkedHashSet<>();
 
-  /** Existing objects whose controllers will recreate the missing ones. */
+  /** The existing objects whose controllers will recreate any missing dependents. */
   private final Owners controllers = new Owners();
 
-  /** Uids of the objects that the manifests restore. */
+  /** The UIDs of the objects that the manifests restore. */
   private final Set<String> expected = new HashSet<>();
 
-  /** Services that select pods, as namespace/name: a controller maintains their Endpoints. */
+  /**
+   * The Services that have a pod selector, as namespace/name. A controller maintains their
+   * Endpoints.
+   */
   private final Set<String> services = new HashSet<>();
 
-  /** The workloads of the manifests that hold a rollout, by their uids. */
+  /** The restored workloads whose rollout is on hold, by UID. */
   private final Map<String, HeldRollout> held = new HashMap<>();
 
   private long bytes;
@@ -62,17 +66,19 @@ public final class Manifests {
       KubernetesObject object, int rank, long created, Supplier<Manifest> print) {}
 
   /**
-   * @param showSecrets whether Secrets have their values. kube-apiserver rejects a Secret without
-   *     its values.
+   * Creates an empty set of manifests.
+   *
+   * @param showSecrets whether to include the values of Secrets. kube-apiserver rejects a Secret
+   *     whose values are hidden.
    */
   public Manifests(boolean showSecrets) {
     this.printer = new ManifestPrinter(showSecrets, owners, volumes);
   }
 
   /**
-   * Adds an object to bring back.
+   * Adds an object to restore.
    *
-   * @param created the revision of its creation
+   * @param created the revision at which the object was created
    */
   public void add(KubernetesObject object, long created) {
     String provider = object.encryption();
@@ -125,14 +131,17 @@ public final class Manifests {
         : printer.created(object);
   }
 
-  /** Names an object whose successor has other content. The manifests never overwrite one. */
+  /**
+   * Reports an object as omitted if it has been recreated with different content. The manifests
+   * never overwrite the recreated object.
+   */
   public void compare(KubernetesObject now, KubernetesObject former) {
     if (!Objects.equals(content(now), content(former))) {
       leaveOut(former, Omission.REPLACED);
     }
   }
 
-  /** The fields that a manifest would set, apart from references to other objects. */
+  /** Returns the fields that a manifest would set, excluding references to other objects. */
   private static @Nullable JsonObject content(KubernetesObject object) {
     JsonObject tree = object.tree();
     if (tree != null) {
@@ -144,7 +153,7 @@ public final class Manifests {
     return tree;
   }
 
-  /** Adds an object that is back, if it lacks owners that it had. */
+  /** Adds a recreated object if it is missing any of its former owner references. */
   public void addForOwners(KubernetesObject now, KubernetesObject former) {
     if (lacksOwners(now, former)) {
       hold(now, ManifestOrder.rank(now), 0, () -> printer.owned(now, former));
@@ -153,9 +162,10 @@ public final class Manifests {
   }
 
   /**
-   * Adds an object that is back for {@code kubectl replace}, if it lacks owners or field managers.
+   * Adds a recreated object for {@code kubectl replace} if it is missing any of its former owner
+   * references or field managers.
    *
-   * @param revision of its last change
+   * @param revision the revision of the object's last change
    */
   public void addForOwnership(KubernetesObject now, long revision, KubernetesObject former) {
     if (lacksOwners(now, former) || now.managers().displaces(former.managers())) {
@@ -171,8 +181,9 @@ public final class Manifests {
   }
 
   /**
-   * Registers an object to bring back, but doesn't hold it. Once all other objects are known, the
-   * caller adds it. It needs no value then if it {@link #isControlled}.
+   * Registers an object to restore, without keeping it in memory. The caller adds the object once
+   * all other objects are known. At that point its value isn't needed if {@link #isControlled} is
+   * true for it.
    */
   public void expect(KubernetesObject object) {
     bytes += expected.add(object.uid()) ? NAME_BYTES + object.uid().length() : 0;
@@ -182,7 +193,10 @@ public final class Manifests {
     }
   }
 
-  /** Names an object that the manifests lack. Events are too many, so they share one entry. */
+  /**
+   * Reports an object as omitted from the manifests. Events share a single entry because there are
+   * so many of them.
+   */
   public void leaveOut(KubernetesObject object, Omission why) {
     ManifestEntry.Builder entry = Manifest.entry(object);
     omit(
@@ -192,12 +206,14 @@ public final class Manifests {
         why);
   }
 
-  /** Names keys that the manifests lack, by their key or prefix. */
+  /** Reports a key, or all keys with a prefix, as omitted from the manifests. */
   public void leaveOut(ByteString key, Omission why) {
     omit(ManifestEntry.newBuilder().setKey(key), why);
   }
 
-  /** Names an object that {@link #isControlled}. */
+  /**
+   * Reports an object as omitted because its controller recreates it (see {@link #isControlled}).
+   */
   public void leaveToController(KubernetesObject object) {
     leaveOut(object, Omission.controlledBy(object.controller().kind()));
   }
@@ -213,7 +229,10 @@ public final class Manifests {
     }
   }
 
-  /** Skips a value that isn't a {@link KubernetesObject}. Names it if it looks like an object. */
+  /**
+   * Skips a value that isn't a {@link KubernetesObject}, and reports it as omitted if it looks like
+   * an object.
+   */
   public void skip(ByteString key, ByteString value) {
     if (value.startsWith(Lookalikes.CBOR)) {
       leaveOut(key, Omission.CBOR);
@@ -222,12 +241,14 @@ public final class Manifests {
     }
   }
 
-  /** Bytes of the objects and names in memory. */
+  /** Returns the size in bytes of the objects and names that are kept in memory. */
   public long bytes() {
     return bytes;
   }
 
-  /** Registers an object that exists in the target cluster. Manifests may refer to it. */
+  /**
+   * Registers an object that exists in the target cluster, so that the manifests can refer to it.
+   */
   public void addOwner(KubernetesObject object) {
     owners.add(object);
     bytes += 4 * NAME_BYTES + object.name().length();
@@ -252,20 +273,24 @@ public final class Manifests {
     }
   }
 
-  /** The manifests in the order to apply them, then the omissions. Prints each one on demand. */
+  /**
+   * Returns the manifests in the order in which to apply them, followed by the omissions. Each
+   * manifest is printed on demand.
+   */
   public Iterator<Manifest> iterator() {
-    // A stream that sorts would print all documents before its iterator returns the first.
+    // The list is sorted up front, because a sorted stream would print all documents before its
+    // iterator returned the first one.
     documents.sort(ORDER);
     return Stream.concat(documents.stream().map(each -> each.print.get()), omitted.stream())
         .iterator();
   }
 
-  /** Whether one of Kubernetes' own controllers would recreate the object. */
+  /** Returns whether a built-in Kubernetes controller would recreate the object. */
   public static boolean isRecreatedByController(KubernetesObject object) {
     return GeneratedObjects.hasOwnController(object);
   }
 
-  /** Whether Kubernetes creates and deletes such objects by itself, all the time. */
+  /** Returns whether Kubernetes routinely creates and deletes objects like this one on its own. */
   public static boolean isRoutine(KubernetesObject object) {
     if (isRecreatedByController(object)) {
       return true;
@@ -278,7 +303,10 @@ public final class Manifests {
     return isRecreatedByController(dependent) ? held.get(dependent.controller().uid()) : null;
   }
 
-  /** Whether the controller that recreates the object exists, or is among the manifests. */
+  /**
+   * Returns whether the controller that recreates the object either exists or is restored by the
+   * manifests.
+   */
   public boolean isControlled(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
     return isRecreatedByController(object)

@@ -5,14 +5,14 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Parses JSON or YAML within the limits for a stored value. */
+/** Parses JSON or YAML under the same limits as a stored value. */
 public final class MappingParser {
   private MappingParser() {}
 
   /**
-   * The fields of a mapping in JSON or YAML; null if the text is something else.
+   * Parses a JSON or YAML mapping. Returns null if the text is not a mapping.
    *
-   * @throws LimitException if the text is beyond a limit
+   * @throws LimitException if the text exceeds a limit
    */
   public static @Nullable JsonObject parse(String text) {
     Budget.requireDecodable(text.length());

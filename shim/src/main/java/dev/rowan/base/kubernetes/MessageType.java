@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A message: its fields, and how Go prints them. */
+/** Describes a protobuf message: its fields, and how Go prints them. */
 record MessageType(List<Field> fields) {
   MessageType {
     fields = List.copyOf(fields);
   }
 
-  /** How many values a field holds. */
+  /** The cardinality of a field. */
   enum Count {
     ONE,
     LIST,
@@ -24,18 +24,18 @@ record MessageType(List<Field> fields) {
     BOOLEAN,
     FLOAT,
     BYTES,
-    /** A message that is a list of strings. */
+    /** A message that wraps a list of strings. */
     STRINGS,
     TIME,
     MICRO_TIME,
     DURATION,
     QUANTITY,
     INT_OR_STRING,
-    /** JSON as bytes. */
+    /** Raw JSON, stored as bytes. */
     RAW,
-    /** A schema, or whether anything is allowed. */
+    /** Either a schema, or a boolean that specifies whether any value is allowed. */
     SCHEMA_OR_BOOLEAN,
-    /** A schema, or a list. */
+    /** Either a schema or a list. */
     SCHEMA_OR_LIST,
     MESSAGE;
 
@@ -61,13 +61,15 @@ record MessageType(List<Field> fields) {
   }
 
   /**
-   * A field.
+   * A field of a message.
    *
-   * @param name in JSON; empty if the message's own fields are printed in its place
-   * @param omitEmpty Go's omitempty: a zero, an empty text or list, or no pointer isn't printed
-   * @param omitZero Go's omitzero: a time without a value isn't printed either
-   * @param pointer without a value, null is printed instead of a zero
-   * @param message the number of the message, if there is one
+   * @param name the field's name in JSON; empty if the fields of the nested message are printed
+   *     inline
+   * @param omitEmpty Go's omitempty: a zero, an empty string or list, or a nil pointer isn't
+   *     printed
+   * @param omitZero Go's omitzero: an unset timestamp isn't printed either
+   * @param pointer whether an unset field is printed as null instead of as a zero value
+   * @param message the number of the field's message type, if it has one
    */
   record Field(
       int number,
@@ -79,7 +81,7 @@ record MessageType(List<Field> fields) {
       Kind kind,
       int message) {
 
-    /** Parses NUMBER:NAME:TYPE. */
+    /** Parses a field description of the form NUMBER:NAME:TYPE. */
     static Field parse(String text) {
       String[] parts = text.split(":", -1);
       String type = parts[2];

@@ -12,14 +12,15 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protobuf messages of Kubernetes' API, from types.txt. {@code
- * integration-tests/go/cmd/kubetypes} writes that file and describes its format. The file is read
- * on first use, and each message is parsed on its first use. Safe for concurrent use.
+ * The protobuf message types of the Kubernetes API, loaded from types.txt. {@code
+ * integration-tests/go/cmd/kubetypes} generates that file and documents its format. The file is
+ * read on first use, and each message type is parsed when it is first needed. Safe for concurrent
+ * use.
  */
 final class MessageTypes {
   private static final int OBJECT_META = 0;
 
-  /** Numbers of the messages, by "apiVersion kind". */
+  /** Maps "apiVersion kind" to the number of its message type. */
   private final Map<String, Integer> kinds = new HashMap<>();
 
   private final String[] lines;
@@ -55,18 +56,18 @@ final class MessageTypes {
     }
   }
 
-  /** The message of a kind, or null if the kind is unknown. */
+  /** Returns the message type of a kind, or null if the kind is unknown. */
   static @Nullable MessageType of(String apiVersion, String kind) {
     Integer number = Loaded.TYPES.kinds.get(apiVersion + " " + kind);
     return number == null ? null : message(number);
   }
 
-  /** All kinds, each as "apiVersion kind". */
+  /** Returns all known kinds, each in the form "apiVersion kind". */
   static Set<String> kinds() {
     return Collections.unmodifiableSet(Loaded.TYPES.kinds.keySet());
   }
 
-  /** The metadata of every object. */
+  /** Returns the message type of ObjectMeta, the metadata that every object has. */
   static MessageType objectMeta() {
     return message(OBJECT_META);
   }

@@ -17,10 +17,10 @@ record Metadata(
     boolean hasFinalizers) {
   static final Metadata NONE = of(new JsonObject());
 
-  /** Characters. Kubernetes' names have up to 253. */
+  /** The maximum length of a name, in characters. Names in Kubernetes have at most 253. */
   private static final int NAME_CHARS_MAX = 512;
 
-  /** A reference to an owner. The controller is the owner that looks after the object. */
+  /** An owner reference. An object's controller is the owner that manages it. */
   record Owner(String group, String kind, String name, String uid) {
     static Owner of(JsonObject reference) {
       String version = Metadata.name(reference, "apiVersion");
@@ -48,7 +48,10 @@ record Metadata(
         metadata.get("finalizers") instanceof JsonArray finalizers && !finalizers.isEmpty());
   }
 
-  /** Reads a name, and truncates it so that it may stay in memory and in comments. */
+  /**
+   * Reads a name, and truncates it so that it is short enough to keep in memory and to print in
+   * comments.
+   */
   static String name(JsonObject from, String field) {
     return cut(Json.text(from, field));
   }
@@ -57,7 +60,7 @@ record Metadata(
     return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "…";
   }
 
-  /** The metadata of any kind's message: field 1. */
+  /** Reads the metadata from a protobuf message, where it is field 1 for every kind. */
   static Metadata ofProtobuf(ByteString object) {
     try {
       CodedInputStream input = object.newCodedInput();

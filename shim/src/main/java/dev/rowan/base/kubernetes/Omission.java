@@ -5,24 +5,24 @@ import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
 import java.util.regex.Pattern;
 
 /**
- * Why the manifests lack an object.
+ * The reason why an object is omitted from the manifests.
  *
- * @param reason follows "because"
+ * @param reason a clause that can follow the word "because"
  */
 public record Omission(Fate fate, String reason) {
   public static final Omission ON_REQUEST = new Omission(Fate.LEFT_OUT, "you left it out");
 
-  /** Resources that Kubernetes writes all the time. */
+  /** Matches the keys of resources that Kubernetes writes continually. */
   private static final Pattern ROUTINE =
       Pattern.compile(".*/(events|leases|masterleases|peerserverleases)/.*");
 
-  static final Omission RECREATED = new Omission(Fate.GENERATED, "Kubernetes creates it again");
+  static final Omission RECREATED = new Omission(Fate.GENERATED, "Kubernetes recreates it");
   static final Omission RECORD =
-      new Omission(Fate.GENERATED, "it only reports on the cluster or holds a place");
+      new Omission(Fate.GENERATED, "it is only a status record or a placeholder");
   static final Omission PAST_RUN =
       new Omission(Fate.GENERATED, "it is a finished run of a CronJob");
   static final Omission REPLACED =
-      new Omission(Fate.LEFT_OUT, "it exists again with other content (rowan history shows both)");
+      new Omission(Fate.LEFT_OUT, "it has been recreated with different content (rowan history shows both)");
   static final Omission REQUEST =
       new Omission(Fate.LEFT_OUT, "it is a request, which would run again");
   static final Omission FINISHED =
@@ -31,21 +31,30 @@ public record Omission(Fate fate, String reason) {
   static final Omission UNDECODED = unreadable("Rowan can't decode it");
   static final Omission CBOR = unreadable("it is in CBOR, which Rowan can't decode");
 
-  /** The history lacks the keys with a prefix. Nobody knows how many there were. */
+  /**
+   * Returns the omission for a prefix that is excluded from the history. The number of omitted keys
+   * is unknown.
+   */
   public static Omission excluded(ByteString prefix) {
     return new Omission(
         ROUTINE.matcher(prefix.toStringUtf8()).matches() ? Fate.GENERATED : Fate.LEFT_OUT,
         "the history doesn't keep compacted keys with this prefix (--history-exclude)");
   }
 
-  /** The object was gone at this revision, the last one before its namespace's deletion began. */
+  /**
+   * Returns the omission for an object that no longer existed at the given revision, which is the
+   * last one before the deletion of its namespace started.
+   */
   public static Omission deletedEarlier(long revision) {
     return new Omission(
         Fate.LEFT_OUT,
-        "it was deleted before its namespace (--until " + revision + " brings it back)");
+        "it was deleted before its namespace (--until " + revision + " restores it)");
   }
 
-  /** The object didn't exist when its namespace's deletion began. */
+  /**
+   * Returns the omission for an object that was created after the deletion of its namespace had
+   * started.
+   */
   public static Omission createdLater() {
     return new Omission(Fate.LEFT_OUT, "it was created while its namespace was being deleted");
   }
@@ -55,7 +64,7 @@ public record Omission(Fate fate, String reason) {
         Fate.GENERATED,
         switch (kind) {
           case "Job" -> "its Job creates pods whenever it runs";
-          case "Deployment" -> "its Deployment creates the current one again; older ones are lost";
+          case "Deployment" -> "its Deployment recreates the current one; older ones are lost";
           default -> "its " + kind + " creates a new one";
         });
   }

@@ -11,12 +11,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that exist now, and that manifests may name as owners. Kubernetes deletes an object
- * whose owner's uid doesn't exist. So a reference needs the uid that its owner has now. Not
+ * The existing objects that manifests can refer to as owners. Kubernetes garbage-collects an object
+ * if its owner's UID doesn't exist, so an owner reference must use the owner's current UID. Not
  * thread-safe.
  */
 final class Owners {
-  /** Groups of Kubernetes' own controllers. A kind has moved between some of them. */
+  /**
+   * The API groups of the built-in Kubernetes controllers. They are treated as one group, because a
+   * kind may have moved between them.
+   */
   static final Set<String> OWN_GROUPS = Set.of("", "apps", "batch", "extensions");
 
   private static final String REFERENCES = "ownerReferences";
@@ -24,7 +27,7 @@ final class Owners {
   private final Set<String> uids = new HashSet<>();
   private final Map<Place, String> uidsByPlace = new HashMap<>();
 
-  /** What an object has in common with the deleted one that it replaces. */
+  /** The identity that a recreated object shares with the deleted object that it replaces. */
   private record Place(String group, String kind, String namespace, String name) {
     Place {
       group = OWN_GROUPS.contains(group) ? "" : group;
@@ -37,7 +40,10 @@ final class Owners {
         new Place(object.group(), object.kind(), object.namespace(), object.name()), object.uid());
   }
 
-  /** The uid that the owner of an object in this namespace has now; null if it doesn't exist. */
+  /**
+   * Returns the current UID of the owner of an object in the given namespace, or null if the owner
+   * doesn't exist.
+   */
   @Nullable String uidNow(Metadata.Owner owner, String namespace) {
     if (uids.contains(owner.uid())) {
       return owner.uid();
@@ -48,7 +54,10 @@ final class Owners {
         : uidsByPlace.get(new Place(owner.group(), owner.kind(), "", owner.name()));
   }
 
-  /** Updates the uids of an object's references. Returns false if an owner had to be dropped. */
+  /**
+   * Updates the UIDs in an object's owner references. Returns false if a reference was dropped
+   * because its owner doesn't exist.
+   */
   boolean update(JsonObject tree, String namespace) {
     List<JsonObject> references = references(tree);
     JsonArray kept = new JsonArray();
@@ -64,9 +73,9 @@ final class Owners {
   }
 
   /**
-   * Gives an object that is back the former owners that are back too. Returns whether it got any.
-   * An owner that has survived doesn't count: the manifests had that reference, so somebody has
-   * created the object without it on purpose.
+   * Restores the former owner references of a recreated object if their targets were recreated too,
+   * and returns whether any were restored. An owner that was never deleted is skipped: the
+   * manifests included that reference, so the object must have been created without it on purpose.
    */
   boolean giveBack(JsonObject tree, JsonObject former, String namespace) {
     JsonArray all = new JsonArray();
@@ -84,7 +93,10 @@ final class Owners {
     return all.size() > known;
   }
 
-  /** The former references that an object lacks. It can't get a second controller. */
+  /**
+   * Returns the former owner references that an object is missing. A former controller is excluded
+   * if the object already has a controller, because it can't have two.
+   */
   static List<JsonObject> lacking(JsonObject tree, JsonObject former) {
     List<JsonObject> references = references(tree);
     Set<String> named = references.stream().map(Owners::title).collect(Collectors.toSet());

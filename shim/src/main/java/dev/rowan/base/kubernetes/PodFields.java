@@ -12,7 +12,8 @@ final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
   /**
-   * kube-apiserver rejects ephemeral containers, and values that no longer match the pod's classes.
+   * The fields that are always removed. kube-apiserver rejects a new pod that has ephemeral
+   * containers, or values that don't match the pod's current priority class or runtime class.
    */
   private static final Set<String> FIELDS =
       Set.of("ephemeralContainers", "overhead", "preemptionPolicy", "priority", "serviceAccount");
@@ -21,10 +22,10 @@ final class PodFields {
 
   static void remove(JsonObject spec, ManagedFields managers, Consumer<String> changes) {
     if (!managers.mayBeChosen("nodeName") && spec.remove("nodeName") != null) {
-      changes.accept("It is scheduled again, perhaps on another node.");
+      changes.accept("It will be rescheduled, possibly on another node.");
     }
     if (spec.has("ephemeralContainers")) {
-      changes.accept("It comes back without its ephemeral containers.");
+      changes.accept("It is restored without its ephemeral containers.");
     }
     spec.keySet().removeAll(FIELDS);
     Set<String> tokens = new HashSet<>();
@@ -43,8 +44,8 @@ final class PodFields {
   }
 
   /**
-   * Removes the elements that have one of the names and this mount path. Also removes the list if
-   * it is empty then.
+   * Removes the list elements that have one of the given names and the given mount path. The list
+   * itself is removed if it becomes empty.
    */
   private static void without(JsonObject from, String list, Set<String> names, String path) {
     JsonArray kept = new JsonArray();

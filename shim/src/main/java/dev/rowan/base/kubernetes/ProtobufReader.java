@@ -17,11 +17,14 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a protobuf message as the JSON that Kubernetes' Go types print. Not thread-safe. */
+/**
+ * Decodes a protobuf message into the JSON that Kubernetes' Go types would produce. Not
+ * thread-safe.
+ */
 final class ProtobufReader {
   /**
-   * Most levels of nested messages. Each takes a kilobyte of the stack. Only schemas nest without a
-   * limit.
+   * The maximum nesting depth of messages. Each level uses a kilobyte of stack. Only schemas can be
+   * nested arbitrarily deep.
    */
   private static final int DEPTH_MAX = 200;
 
@@ -38,16 +41,17 @@ final class ProtobufReader {
   }
 
   /**
-   * The object in a message.
+   * Decodes a message of the given type into a JSON object.
    *
-   * @throws IOException if the bytes aren't such a message
-   * @throws LimitException beyond a limit. Two bytes can expand to a message with many fields
+   * @throws IOException if the bytes aren't a valid message of that type
+   * @throws LimitException if a limit is exceeded. Even two bytes can expand to a message with many
+   *     fields.
    */
   static JsonObject read(ByteString message, MessageType type) throws IOException {
     try {
       return new ProtobufReader(message.newCodedInput(), new Budget()).object(type);
     } catch (DateTimeException | ArithmeticException e) {
-      throw new IOException("a time is out of range", e);
+      throw new IOException("a timestamp is out of range", e);
     }
   }
 
@@ -61,7 +65,7 @@ final class ProtobufReader {
     return object;
   }
 
-  /** The values of the fields that the message has, by their numbers. */
+  /** Reads the fields that are present in the message, and returns their values by field number. */
   private Map<Integer, JsonElement> values(MessageType type) throws IOException {
     Map<Integer, JsonElement> values = new HashMap<>();
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
@@ -122,7 +126,7 @@ final class ProtobufReader {
 
   private JsonElement finite(double number) throws IOException {
     if (!Double.isFinite(number)) {
-      throw new IOException("JSON has no such number");
+      throw new IOException("the number can't be represented in JSON");
     }
     return budget.number(number);
   }
@@ -174,7 +178,10 @@ final class ProtobufReader {
     return strings.isEmpty() ? JsonNull.INSTANCE : strings;
   }
 
-  /** The fields 1 and 2 of a message of integers; null without any. */
+  /**
+   * Reads fields 1 and 2 of a message that consists of integers. Returns null if the message is
+   * empty.
+   */
   private long @Nullable [] numbers() throws IOException {
     long[] numbers = null;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
@@ -248,7 +255,7 @@ final class ProtobufReader {
     }
   }
 
-  /** Whether Go's omitempty leaves a value out. Go always prints structs. */
+  /** Returns whether Go's omitempty would omit the value. Go always prints structs. */
   private static boolean isEmpty(Field field, JsonElement value) {
     if (field.count() != Count.ONE) {
       return false;
@@ -272,7 +279,7 @@ final class ProtobufReader {
     };
   }
 
-  /** The value of a field that the message doesn't have. */
+  /** Returns the default value of a field that is absent from the message. */
   private JsonElement zero(Field field) throws IOException {
     return field.kind() == MessageType.Kind.BYTES ? JsonNull.INSTANCE : nothing(field);
   }

@@ -4,11 +4,14 @@ import com.google.gson.JsonObject;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Finds the other objects whose existence changes an object's manifest. */
+/** Finds the other objects whose existence affects an object's manifest. */
 public final class RelatedNames {
   private RelatedNames() {}
 
-  /** The names of an object's owners, of the Service of Endpoints, and of a claim's volume. */
+  /**
+   * Returns the names of an object's owners. For Endpoints, the result also includes the Service's
+   * name, and for a PersistentVolumeClaim, the volume's name.
+   */
   public static Set<String> of(KubernetesObject object) {
     Set<String> names = new HashSet<>();
     JsonObject tree = object.tree();

@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where kube-apiserver stores one of its own resources, by any name that kubectl takes:
- * deploy, Deployment, deployments, deployments.apps or deployments.v1.apps.
+ * Finds the path under which kube-apiserver stores a built-in resource, given any name that kubectl
+ * accepts for it: deploy, Deployment, deployments, deployments.apps or deployments.v1.apps.
  */
 public final class ResourcePaths {
-  /** The paths of resources that are stored under another name. */
+  /** The paths of resources that aren't stored under their own name. */
   private static final Map<String, String> MOVED =
       Map.of(
           "nodes", "minions",
@@ -58,12 +58,15 @@ public final class ResourcePaths {
           Map.entry("svc", "service"),
           Map.entry("vac", "volumeattributesclass"));
 
-  /** A version before a group, or alone. */
+  /** Matches an API version, either on its own or followed by a group. */
   private static final Pattern VERSION = Pattern.compile("^v[0-9]+((alpha|beta)[0-9]+)?(\\.|$)");
 
   private ResourcePaths() {}
 
-  /** A resource as people name it, in lower case. The group is empty if they name none. */
+  /**
+   * A resource name as entered by a user, converted to lower case. The group is empty if none was
+   * specified.
+   */
   public record Name(String word, String group) {
     public static Name of(String text) {
       String[] parts = text.toLowerCase(Locale.ROOT).split("\\.", 2);
@@ -72,7 +75,10 @@ public final class ResourcePaths {
     }
   }
 
-  /** The path below --etcd-prefix, such as services/specs; null if the resource isn't built in. */
+  /**
+   * Returns the resource's path under --etcd-prefix, such as services/specs, or null if the
+   * resource isn't built in.
+   */
   public static @Nullable String of(Name name) {
     String word = SHORT.getOrDefault(name.word, name.word);
     for (String type : MessageTypes.kinds()) {
@@ -85,7 +91,7 @@ public final class ResourcePaths {
     return null;
   }
 
-  /** The plural that Kubernetes derives from a kind in lower case. */
+  /** Returns the plural that Kubernetes derives from a lower-case kind. */
   public static String plural(String kind) {
     if (kind.equals("endpoints")) {
       return kind;
@@ -93,7 +99,10 @@ public final class ResourcePaths {
     return kind.endsWith("s") ? kind + "es" : kind.replaceFirst("(?<![aeiou])y$", "ie") + "s";
   }
 
-  /** The singular, the kind and the short names in the YAML of a definition, in lower case. */
+  /**
+   * Returns the singular name, the kind and the short names from the YAML of a
+   * CustomResourceDefinition, in lower case.
+   */
   public static Set<String> namesIn(String definition) {
     JsonObject tree;
     try {

@@ -6,8 +6,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The style of a text in YAML. A text is quoted wherever kubectl quotes it. It is also quoted if it
- * only looks like a number or a time, such as 12e5678, because some parsers would convert it.
+ * The style in which a string is written in YAML. A string is quoted wherever kubectl would quote
+ * it. It is also quoted if it merely looks like a number or a timestamp, such as 12e5678, because
+ * some parsers would convert it.
  */
 enum ScalarStyle {
   PLAIN,
@@ -23,7 +24,10 @@ enum ScalarStyle {
           "False", "FALSE", ".nan", ".NaN", ".NAN", ".inf", ".Inf", ".INF", "+.inf", "+.Inf",
           "+.INF", "-.inf", "-.Inf", "-.INF");
 
-  /** Numbers, including octal, binary and base 60. The caller removes underscores first. */
+  /**
+   * Matches numbers, including octal, binary and base-60 ones. The caller removes underscores
+   * first.
+   */
   private static final Pattern NUMBER =
       Pattern.compile(
           "[-+]?(?:(?:\\.[0-9]+|[0-9]+(?:\\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?"
@@ -50,7 +54,10 @@ enum ScalarStyle {
     return hasIndicators(text) ? SINGLE_QUOTED : PLAIN;
   }
 
-  /** Whether YAML allows a character in a line, and a terminal only shows it. False for a tab. */
+  /**
+   * Returns whether YAML allows the character within a line, and a terminal displays it without
+   * interpreting it. Returns false for a tab.
+   */
   static boolean isPrintable(int c) {
     return (c >= 0x20 && c <= 0x7E)
         || (c >= 0xA0 && c <= 0xD7FF && !ControlCharacters.contains(c))
@@ -79,7 +86,10 @@ enum ScalarStyle {
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** Whether a plain text would have another meaning because of its characters. */
+  /**
+   * Returns whether the string contains YAML indicator characters that would change its meaning if
+   * it were unquoted.
+   */
   private static boolean hasIndicators(String text) {
     char first = text.charAt(0);
     boolean firstAlone = text.length() == 1 || text.charAt(1) == ' ';
@@ -94,7 +104,10 @@ enum ScalarStyle {
         || text.contains(" #");
   }
 
-  /** Whether a plain text would be a number, a time, a boolean or null. */
+  /**
+   * Returns whether the string would be parsed as a number, a timestamp, a boolean or null if it
+   * were unquoted.
+   */
   private static boolean isSomethingElse(String text) {
     if (WORDS.contains(text)) {
       return true;

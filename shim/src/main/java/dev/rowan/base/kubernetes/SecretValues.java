@@ -12,25 +12,34 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Hides the values of a Secret, but not its keys. Also hides annotations that may hold copies:
- * kubectl and operators store the whole object there, and OpenShift stores a token.
+ * Hides the values of a Secret, but not its keys. It also hides annotations that may contain copies
+ * of the values: kubectl and Kubernetes operators store the whole object in an annotation, and
+ * OpenShift stores a token there.
  */
 final class SecretValues {
-  /** Characters of an annotation. Longer ones may be a whole object or a token. */
+  /**
+   * The maximum length of an annotation that is shown, in characters. A longer annotation may be a
+   * whole object or a token.
+   */
   private static final int ANNOTATION_MAX = 100;
 
-  /** Not valid base64, so a Secret with hidden values can't be applied by mistake. */
+  /**
+   * The placeholder for a hidden value. It is not valid base64, so that a Secret with hidden values
+   * can't be applied by mistake.
+   */
   private static final JsonPrimitive HIDDEN = new JsonPrimitive("(hidden)");
 
   private static final Set<String> MAPS = Set.of("data", "stringData");
 
-  /** The fields that are shown. Any other may hold the values of a damaged Secret. */
+  /**
+   * The fields that are shown. If the Secret is damaged, any other field may contain its values.
+   */
   private static final Set<String> SHOWN =
       Set.of("apiVersion", "kind", "metadata", "type", "immutable");
 
   private SecretValues() {}
 
-  /** Hides the values. Returns whether there were any. */
+  /** Hides the Secret's values, and returns whether it had any. */
   static boolean hide(JsonObject secret) {
     boolean found = false;
     for (Map.Entry<String, JsonElement> field : secret.entrySet()) {
@@ -45,7 +54,10 @@ final class SecretValues {
     return found;
   }
 
-  /** Hides the annotations that may hold values. Call it before {@link #hide}. */
+  /**
+   * Hides the annotations that may contain the Secret's values. Must be called before {@link
+   * #hide}.
+   */
   static void hideCopies(JsonObject secret) {
     JsonObject metadata = Json.object(secret, "metadata");
     JsonElement annotations = metadata.get("annotations");
@@ -75,7 +87,11 @@ final class SecretValues {
     return found;
   }
 
-  /** A copy of the whole object may be short, and may have earlier values. */
+  /**
+   * Returns whether an annotation may contain secret values. Checking its length and the current
+   * values isn't enough, because a copy of the whole object may be short and contain earlier
+   * values.
+   */
   private static boolean mayBeCopy(String key, JsonElement value, NavigableSet<String> values) {
     if (!value.isJsonPrimitive()) {
       return !value.isJsonNull();
@@ -88,8 +104,9 @@ final class SecretValues {
   }
 
   /**
-   * The values that fit into a short annotation, as stored and decoded. Omits a value that begins
-   * with another value, because a search for the shorter one finds both.
+   * Returns the values that would fit in a short annotation, in both stored and decoded form. A
+   * value is omitted if another value is a prefix of it, because a search for the prefix finds
+   * both.
    */
   private static NavigableSet<String> shortValues(JsonObject secret) {
     NavigableSet<String> all = new TreeSet<>();
@@ -115,8 +132,9 @@ final class SecretValues {
   }
 
   /**
-   * No value is a prefix of another. So only the greatest value up to a text can be a prefix of
-   * that text.
+   * Returns whether the text contains any of the values. Because no value is a prefix of another,
+   * the only candidate at each offset is the greatest value that doesn't sort after the remaining
+   * text.
    */
   private static boolean containsAny(String text, NavigableSet<String> values) {
     for (int at = 0; at < text.length(); at++) {

@@ -10,7 +10,10 @@ import java.util.Map;
 
 /** Converts stored objects as kube-apiserver does before it serves them. */
 final class ServedVersion {
-  /** Fields of a definition that apply to each version, by their names in v1beta1 and in v1. */
+  /**
+   * The fields of a CustomResourceDefinition that apply to each of its versions, as pairs of the
+   * v1beta1 name and the v1 name.
+   */
   private static final List<List<String>> OF_EACH_VERSION =
       List.of(
           List.of("validation", "schema"),
@@ -20,7 +23,10 @@ final class ServedVersion {
 
   private static final String DEFINITIONS = "apiextensions.k8s.io/";
 
-  /** Stored versions and kinds that kube-apiserver no longer serves, with their successors. */
+  /**
+   * Maps stored versions and kinds that kube-apiserver no longer serves to the versions that
+   * replace them.
+   */
   private static final Map<String, String> REPLACED =
       Map.of(
           "batch/v1beta1 CronJob", "batch/v1",
@@ -33,7 +39,10 @@ final class ServedVersion {
 
   private ServedVersion() {}
 
-  /** Definitions are still stored as v1beta1, which kube-apiserver no longer serves. */
+  /**
+   * Returns the API version that is served for a stored version. CustomResourceDefinitions are
+   * still stored as v1beta1, although kube-apiserver no longer serves that version.
+   */
   static String of(String storedVersion) {
     return storedVersion.equals(DEFINITIONS + "v1beta1") ? DEFINITIONS + "v1" : storedVersion;
   }
@@ -42,7 +51,7 @@ final class ServedVersion {
     switch (Json.text(object, "apiVersion") + " " + Json.text(object, "kind")) {
       case "apps/v1 StatefulSet" -> nameClaims(object);
       case "v1 PersistentVolumeClaim" -> {
-        // It is stored without a phase until a controller sees it.
+        // A claim is stored without a phase until a controller processes it.
         if (!Json.object(object, "status").has("phase")) {
           Json.object(object, "status").addProperty("phase", "Pending");
         }
@@ -65,7 +74,8 @@ final class ServedVersion {
       if (kind.equals("Ingress")) {
         convertIngress(spec);
       } else if (kind.equals("PodDisruptionBudget") && Json.object(spec, "selector").isEmpty()) {
-        spec.remove("selector"); // It selected no pods. Now it would select all.
+        // An empty selector matches no pods in v1beta1, but all pods in v1.
+        spec.remove("selector");
       }
     }
   }
@@ -99,7 +109,10 @@ final class ServedVersion {
     }
   }
 
-  /** The claims in a StatefulSet are whole objects, but stored without their kind. */
+  /**
+   * Adds apiVersion and kind to a StatefulSet's claim templates, which are complete objects but are
+   * stored without these fields.
+   */
   private static void nameClaims(JsonObject statefulSet) {
     for (JsonObject claim :
         Json.objects(Json.object(statefulSet, "spec"), "volumeClaimTemplates")) {

@@ -9,13 +9,16 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Removes the fields that kube-apiserver and controllers set. They may reject an object that has
- * these fields. Fields that a client chose stay. Not thread-safe.
+ * Removes the fields that kube-apiserver and controllers set, because they may reject an object
+ * that already has these fields. Fields that a client set are kept. Not thread-safe.
  */
 final class ServerFields {
   private static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
 
-  /** Copies of the applied object. kubectl would overwrite its own with the whole manifest. */
+  /**
+   * The annotations that contain a copy of the applied object. kubectl would overwrite its
+   * annotation with the whole manifest.
+   */
   private static final Set<String> LAST_APPLIED =
       Set.of("kubectl.kubernetes.io/last-applied-configuration", "objectset.rio.cattle.io/applied");
 
@@ -30,8 +33,8 @@ final class ServerFields {
           "batch.kubernetes.io/job-tracking",
           "deprecated.daemonset.template.generation",
           "kubernetes.io/service-account.uid",
-          // With these annotations, a claim counts as lost, because the volume is no longer bound
-          // to its uid.
+          // With these annotations, a restored claim would be marked as lost, because the volume is
+          // not bound to its new UID.
           "pv.kubernetes.io/bind-completed",
           "pv.kubernetes.io/bound-by-controller",
           "volume.beta.kubernetes.io/storage-provisioner",
@@ -45,7 +48,7 @@ final class ServerFields {
 
   private static final String ROLLOUT = "deployment.kubernetes.io/revision";
 
-  /** A Deployment orders and scales the ReplicaSets that it adopts by these annotations. */
+  /** The annotations that a Deployment uses to order and scale the ReplicaSets that it adopts. */
   private static final Set<String> OF_ROLLOUTS =
       Set.of(
           "deployment.kubernetes.io/desired-replicas",
@@ -54,8 +57,9 @@ final class ServerFields {
           "deployment.kubernetes.io/revision-history");
 
   /**
-   * Kubernetes' own finalizers, which it adds again. Other finalizers stay: a user may have set
-   * one, for example to delete an application's resources.
+   * Matches the built-in Kubernetes finalizers, which Kubernetes adds again by itself. Other
+   * finalizers are kept because a user may have set them, for example to delete an application's
+   * resources.
    */
   private static final Pattern FINALIZER =
       Pattern.compile("foregroundDeletion|orphan|([^/]+\\.)?(kubernetes|k8s)\\.io(/.*)?");
@@ -66,9 +70,9 @@ final class ServerFields {
   private final Consumer<String> changes;
 
   /**
-   * Prepares to change a tree.
+   * Creates an editor for the tree of an object.
    *
-   * @param changes receives a sentence for each change that a user could notice
+   * @param changes receives a one-sentence description of each change that a user could notice
    */
   ServerFields(
       KubernetesObject object, JsonObject tree, ManagedFields managers, Consumer<String> changes) {
@@ -78,26 +82,27 @@ final class ServerFields {
     this.changes = changes;
   }
 
-  /** Prepares the manifest of an object that must be created. */
+  /** Removes the server-set fields from the manifest of an object that is to be created. */
   void remove() {
     JsonObject spec = Json.object(tree, "spec");
     if (object.is("batch", "Job") && hasEnded(tree) && !Json.text(spec, "suspend").equals("true")) {
       spec.addProperty("suspend", true);
-      changes.accept("It had finished. It comes back suspended, so that it doesn't run again.");
+      changes.accept("It had finished. It is restored as suspended, so that it doesn't run again.");
     }
     if (!object.isBuiltIn() && managers.hasStatusWriter()) {
-      changes.accept("It comes back without its status, which only its operator can write.");
+      changes.accept("It is restored without its status, which only its operator can write.");
     }
     removeState();
     JsonObject metadata = Json.object(tree, "metadata");
     if (!Collections.disjoint(Json.object(metadata, "annotations").keySet(), LAST_APPLIED)) {
       changes.accept(
-          "It lacks its last-applied annotation. Apply its unchanged file once, or the next kubectl apply keeps the fields that you remove.");
+          "Its last-applied annotation is missing. Apply its unchanged file once; "
+              + "otherwise the next kubectl apply keeps the fields that you remove.");
     }
     if (!object.controller().kind().equals("Deployment")
         && !Json.text(spec, "paused").equals("true")) {
       if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
-        changes.accept("Its rollout history starts again.");
+        changes.accept("Its rollout history is reset.");
       }
       removeAll(metadata, "annotations", OF_ROLLOUTS);
     }
@@ -109,7 +114,10 @@ final class ServerFields {
     }
   }
 
-  /** Removes only the fields that no manifest may have. A status without a subresource is data. */
+  /**
+   * Removes only the fields that no manifest may contain. A status that isn't written through a
+   * subresource is ordinary data, so it is kept.
+   */
   void removeState() {
     if (object.isBuiltIn() || managers.hasStatusWriter()) {
       tree.remove("status");
@@ -150,7 +158,7 @@ final class ServerFields {
     }
   }
 
-  /** Removes entries of a map. Also removes the map if it is empty then. */
+  /** Removes the given keys from a map. The map itself is removed if it becomes empty. */
   private static void removeAll(JsonObject from, String name, Set<String> keys) {
     if (from.get(name) instanceof JsonObject map) {
       map.keySet().removeAll(keys);
@@ -176,9 +184,9 @@ final class ServerFields {
   }
 
   /**
-   * Removes the addresses that kube-apiserver has assigned, because another Service may have them
-   * by now. Node ports stay, because clients know them. The address of the cluster's DNS stays too,
-   * because kubelets write it into each pod.
+   * Removes the addresses that kube-apiserver assigned, because they may since have been allocated
+   * to another Service. Node ports are kept because clients rely on them. The address of the
+   * cluster's DNS service is also kept, because kubelets write it into each pod.
    */
   private void removeAddresses(JsonObject service, JsonObject labels) {
     if (!managers.mayBeChosen("healthCheckNodePort")
@@ -205,7 +213,8 @@ final class ServerFields {
   }
 
   /**
-   * The selector and some labels name the Job's uid. A Job without labels gets those of its
+   * Removes the selector and the generated labels, which refer to the Job's old UID. The Job's own
+   * labels are removed if they equal those of its template, because Kubernetes copies them from the
    * template again.
    */
   private static void removeJobFields(JsonObject spec, JsonObject metadata) {
@@ -221,7 +230,7 @@ final class ServerFields {
     }
   }
 
-  /** Removes the taints that reflect the node's state. Controllers maintain them. */
+  /** Removes the taints that reflect the node's state, because controllers maintain them. */
   private static void removeTaints(JsonObject node) {
     JsonArray kept = new JsonArray();
     for (JsonObject taint : Json.objects(node, "taints")) {

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Writes commands that a user pastes into a shell. Their words may come from the store. */
+/**
+ * Formats commands for a user to paste into a shell. Arguments are quoted as needed, because they
+ * may come from the store.
+ */
 public final class Shell {
   private static final Pattern PLAIN = Pattern.compile("[\\w./:=,@-]+");
 

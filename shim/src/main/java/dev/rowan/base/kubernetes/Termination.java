@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Finds out why a namespace doesn't end, from the objects that are left. Not thread-safe. */
+/** Determines from the remaining objects why a namespace is stuck terminating. Not thread-safe. */
 public final class Termination {
   private static final int NAMED_MAX = 20;
 
-  /** The finalizers of a claim that waits only for its pods. */
+  /** The finalizer list of a claim that is only waiting for its pods to be deleted. */
   private static final String PROTECTED = "[\"kubernetes.io/pvc-protection\"]";
 
   private final List<String> reasons = new ArrayList<>();
@@ -61,14 +61,17 @@ public final class Termination {
         && !finalizers.toString().equals(PROTECTED)) {
       words.addAll(
           List.of("patch", name, "--type=merge", "-p", "{\"metadata\":{\"finalizers\":null}}"));
-      addBlocker(name + " waits for the finalizers " + Metadata.cut(finalizers.toString()), words);
+      addBlocker(name + " is waiting for the finalizers " + Metadata.cut(finalizers.toString()), words);
     } else if (kind.equals("Pod")) {
       words.addAll(List.of("delete", name, "--force", "--grace-period=0"));
-      addBlocker(name + " waits for its node", words);
+      addBlocker(name + " is waiting for its node", words);
     }
   }
 
-  /** An API that doesn't answer blocks a namespace without any object. */
+  /**
+   * Adds the failures from the namespace's conditions. An unavailable API can block a namespace
+   * even if no objects remain.
+   */
   private void addFailures(JsonObject namespace) {
     for (JsonObject condition : Json.objects(Json.object(namespace, "status"), "conditions")) {
       if (Json.text(condition, "type").endsWith("Failure")
@@ -85,7 +88,7 @@ public final class Termination {
     }
   }
 
-  /** What blocks the namespace. The texts are not escaped. */
+  /** Returns the reasons why the namespace is blocked. The strings are not escaped. */
   public List<String> reasons() {
     return blockers <= NAMED_MAX
         ? reasons
@@ -94,8 +97,8 @@ public final class Termination {
   }
 
   /**
-   * Commands that remove the objects without their clean-up. The first ones keep the volumes, which
-   * would end with their claims.
+   * Returns commands that remove the objects without running their clean-up. The first commands
+   * retain the volumes, which would otherwise be deleted along with their claims.
    */
   public List<String> commands() {
     return Stream.concat(retains.stream(), commands.stream()).toList();

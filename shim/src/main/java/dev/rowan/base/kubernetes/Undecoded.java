@@ -7,9 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** Shows values without decoding them: text as it is, and other bytes as hex. */
+/** Displays values without decoding them. Text is shown unchanged, and binary data as hex. */
 public final class Undecoded {
-  /** Begins the comment that follows the name of an object whose other fields are missing. */
+  /**
+   * The start of the comment that follows an object's name when its other fields can't be decoded.
+   */
   private static final String COMMENT = "# Rowan can't decode the other fields";
 
   private static final int BYTES_IN_LINE = 32;
@@ -17,7 +19,10 @@ public final class Undecoded {
 
   private Undecoded() {}
 
-  /** Shows a value that isn't an object. A comment follows if the value is truncated. */
+  /**
+   * Formats a value that isn't a Kubernetes object. A comment is appended if the value is
+   * truncated.
+   */
   public static String plain(ByteString value) {
     if (isText(value)) {
       return value.toStringUtf8();
@@ -26,22 +31,27 @@ public final class Undecoded {
     return value.size() <= Budget.VALUE_BYTES_MAX ? digits : digits + "\n" + cut(value);
   }
 
-  /** The comments of an object's YAML that stand for fields; empty if none are missing. */
+  /**
+   * Returns the comments that stand in for undecoded fields in an object's YAML, or an empty string
+   * if all fields were decoded.
+   */
   public static String comments(String yaml) {
     int at = yaml.indexOf("\n" + COMMENT);
     return at < 0 ? "" : yaml.substring(at + 1);
   }
 
-  /** The placeholder for a value that {@link Lookalikes#mayBeSecret}. */
+  /**
+   * Returns the placeholder for a value that may be a Secret (see {@link Lookalikes#mayBeSecret}).
+   */
   public static String hidden(ByteString value) {
     return "# This value is hidden, because it may be a Secret that Rowan can't decode: %d bytes.\n"
         .formatted(value.size());
   }
 
   /**
-   * Describes an object.
+   * Describes an object that can't be decoded.
    *
-   * @param limit the exceeded limit; null if decoding failed for another reason
+   * @param limit the limit that was exceeded, or null if decoding failed for another reason
    */
   static String describe(
       KubernetesObject object, ByteString content, boolean hidden, @Nullable LimitException limit) {
@@ -85,11 +95,14 @@ public final class Undecoded {
   }
 
   private static String cut(ByteString value) {
-    return "# Rowan shows %d MiB as hex at most. %d more bytes follow.\n"
+    return "# Rowan shows at most %d MiB as hex. %d more bytes follow.\n"
         .formatted(Budget.VALUE_BYTES_MAX >> 20, value.size() - Budget.VALUE_BYTES_MAX);
   }
 
-  /** Whether bytes are UTF-8 without other control characters than line ends and tabs. */
+  /**
+   * Returns whether the bytes are valid UTF-8 and contain no control characters other than line
+   * breaks and tabs.
+   */
   private static boolean isText(ByteString value) {
     return value.isValidUtf8()
         && value
@@ -98,7 +111,9 @@ public final class Undecoded {
             .noneMatch(c -> Character.isISOControl(c) && c != '\n' && c != '\r' && c != '\t');
   }
 
-  /** A key for a comment: the beginning of a long one, in ASCII. */
+  /**
+   * Formats a key for use in a comment, by escaping it to ASCII and truncating it if it is long.
+   */
   static String name(ByteString key) {
     return key.size() <= KEY_BYTES_MAX
         ? TextFormat.escapeBytes(key)

@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class ValueChanges {
-  /** Characters of a value that are shown. */
+  /** The maximum number of characters shown for a value. */
   private static final int TEXT_MAX = 60;
 
-  /** Characters of a field's path that are shown. */
+  /** The maximum number of characters shown for a field's path. */
   private static final int PATH_MAX = 500;
 
   private static final int SHOWN_MAX = 20;
 
-  /** The steps to the field that is visited, such as ".spec" and "[web]". */
+  /** The path segments of the field being visited, such as ".spec" and "[web]". */
   private final List<String> path = new ArrayList<>();
 
   private final List<Difference> changes = new ArrayList<>();
@@ -41,14 +41,20 @@ public final class ValueChanges {
 
   private List<String> firstPath = List.of();
 
-  /** Whether a named item that only one side has is one difference, without its fields. */
+  /**
+   * Whether a named list item that exists on only one side is reported as a single difference,
+   * rather than field by field.
+   */
   private final boolean brief;
 
   private ValueChanges(boolean brief) {
     this.brief = brief;
   }
 
-  /** Describes each difference in one text. The texts are not escaped. */
+  /**
+   * Returns a description of each difference between the two values. The descriptions are not
+   * escaped.
+   */
   public static List<String> between(String before, String after) {
     if (before.equals(after)) {
       return List.of();
@@ -79,22 +85,22 @@ public final class ValueChanges {
     return found;
   }
 
-  /** The first differences. */
+  /** Returns the first differences found, up to the display limit. */
   List<Difference> first() {
     return changes;
   }
 
-  /** The steps to the first difference, such as ".spec" and "[web]". */
+  /** Returns the path segments of the first difference, such as ".spec" and "[web]". */
   List<String> firstPath() {
     return firstPath;
   }
 
-  /** The number of all differences. */
+  /** Returns the total number of differences. */
   int count() {
     return count;
   }
 
-  /** A value that isn't a mapping is a single field. */
+  /** Parses a value into its fields. A value that isn't a mapping is treated as a single field. */
   static JsonElement fields(String text) {
     JsonObject tree = MappingParser.parse(text);
     return tree == null ? new JsonPrimitive(text) : tree;
@@ -110,10 +116,14 @@ public final class ValueChanges {
         .formatted(at, shown(before.substring(at)), shown(after.substring(at)));
   }
 
-  /** Receives what only one tree has, or the values that both have at a path. */
+  /**
+   * Receives each value of one tree, along with the other tree's value at the same path, if there
+   * is one.
+   */
   private interface Visitor {
     /**
-     * @param value null for a whole item
+     * @param value the value in the visited tree, or null for an entire list item that the other
+     *     tree doesn't have
      */
     void visit(@Nullable String value, @Nullable String other);
   }
@@ -163,8 +173,8 @@ public final class ValueChanges {
   }
 
   /**
-   * Visits items by index. A list may have a million numbers, and a map of their steps would not
-   * fit into memory.
+   * Visits list items by index. A list may contain a million numbers, and a map of their path
+   * segments would not fit in memory.
    */
   private void visitByPlace(JsonArray items, JsonArray others, Visitor visitor) {
     for (int index = 0; index < items.size(); index++) {
@@ -221,7 +231,7 @@ public final class ValueChanges {
         : value.isJsonPrimitive() ? value.getAsString() : value.toString();
   }
 
-  /** The fields or items of a node, by the steps that lead to them. */
+  /** Returns the fields or items of a node, keyed by their path segments. */
   private static Map<String, JsonElement> children(JsonElement node) {
     Map<String, JsonElement> children = new LinkedHashMap<>();
     if (node instanceof JsonObject object) {
@@ -239,7 +249,8 @@ public final class ValueChanges {
   }
 
   /**
-   * An item's name or type. In Kubernetes' lists, that identifies an item better than its index.
+   * Returns an item's name or type, which identifies an item in a Kubernetes list better than its
+   * index does.
    */
   private static @Nullable String name(JsonElement item) {
     if (item instanceof JsonObject object) {

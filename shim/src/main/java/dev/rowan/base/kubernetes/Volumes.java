@@ -5,17 +5,20 @@ import dev.rowan.proto.rowanpb.ManifestEntry;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The PersistentVolumes to which claims can be bound again. Not thread-safe. */
+/** The PersistentVolumes to which restored claims can be bound. Not thread-safe. */
 final class Volumes {
-  /** Marks a claim that didn't name its volume itself. */
+  /**
+   * The annotation that marks a claim whose volume was chosen by the controller rather than by the
+   * client.
+   */
   private static final String CHOSEN_BY_BINDER = "pv.kubernetes.io/bound-by-controller";
 
   private final Set<String> restored = new HashSet<>();
 
-  /** Volumes that have outlived their claims. They still name the old claim's uid. */
+  /** The volumes that have outlived their claims. They still refer to the UID of the old claim. */
   private final Set<String> retained = new HashSet<>();
 
-  /** Registers a volume of the manifests. */
+  /** Registers a volume that the manifests restore. */
   void addRestored(KubernetesObject volume) {
     JsonObject tree = volume.tree();
     if (tree != null && GeneratedObjects.omission(volume, tree) == null) {
@@ -23,7 +26,7 @@ final class Volumes {
     }
   }
 
-  /** Registers a volume that exists now. */
+  /** Registers a volume that currently exists. */
   void addExisting(KubernetesObject volume) {
     JsonObject tree = volume.tree();
     if (tree != null
@@ -34,7 +37,8 @@ final class Volumes {
   }
 
   /**
-   * Removes a claim's reference to a volume that is gone, unless a client has chosen that volume.
+   * Removes a claim's reference to a volume that no longer exists, unless a client explicitly
+   * requested that volume.
    */
   void bind(JsonObject tree, ManifestEntry.Builder entry) {
     JsonObject claim = Json.object(tree, "spec");
@@ -45,7 +49,8 @@ final class Volumes {
     if (retained.contains(name)) {
       entry
           .addChanges(
-              "It keeps its volume and the data. If the volume is Released, the claim waits until you patch it.")
+              "It keeps its volume and its data. If the volume is Released, the claim "
+                  + "stays pending until you patch the volume.")
           .addCommands(
               Shell.line(
                   "kubectl",
@@ -57,10 +62,10 @@ final class Volumes {
                   "-p",
                   "[{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}]"));
     } else if (!Json.object(tree, "metadata", "annotations").has(CHOSEN_BY_BINDER)) {
-      entry.addChanges("It waits for the volume that it names, which no longer exists.");
+      entry.addChanges("It will wait for the volume that it refers to, which no longer exists.");
     } else {
       claim.remove("volumeName");
-      entry.addChanges("Its volume is gone. It gets a new, empty one.");
+      entry.addChanges("Its volume no longer exists. It gets a new, empty one.");
     }
   }
 }

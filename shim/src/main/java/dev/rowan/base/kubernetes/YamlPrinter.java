@@ -9,23 +9,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Prints a tree as kubectl does: keys in kubectl's order, lists not indented, long texts folded.
- * One thing differs. kubectl escapes a multi-line text onto one line if it has a tab, a trailing
- * blank or an emoji. This printer keeps the lines, so that two versions can be compared by line.
- * Not thread-safe.
+ * Prints a tree as YAML in kubectl's style: keys are in kubectl's order, lists aren't indented, and
+ * long strings are folded. There is one difference. kubectl escapes a multi-line string onto a
+ * single line if it contains a tab, a trailing space or an emoji, whereas this printer keeps the
+ * line breaks, so that two versions can be compared line by line. Not thread-safe.
  */
 final class YamlPrinter {
-  /** Columns after which a text is folded. */
+  /** The column after which a string is folded. */
   private static final int WIDTH = 80;
 
   private static final int INDENT = 2;
 
-  /** Bytes. Longer keys have a line of their own. */
+  /** The maximum length of an inline key, in bytes. A longer key is printed on its own line. */
   private static final int KEY_MAX = 128;
 
   /**
-   * Characters after which a part of the text ends and is charged to the budget. So no buffer grows
-   * to the size of the whole text.
+   * The number of characters after which the buffered output is set aside as a chunk and charged to
+   * the budget. This keeps the buffer from growing to the size of the whole output.
    */
   private static final int PART_CHARS = 32 << 10;
 
@@ -37,9 +37,9 @@ final class YamlPrinter {
   private YamlPrinter() {}
 
   /**
-   * Returns the YAML.
+   * Prints the object as YAML.
    *
-   * @throws LimitException if it would be too long
+   * @throws LimitException if the output would be too long
    */
   static String print(JsonObject object) {
     YamlPrinter printer = new YamlPrinter();
@@ -53,13 +53,11 @@ final class YamlPrinter {
     return String.join("", printer.parts);
   }
 
-  /**
-   * @param inLine whether the first key follows something on its line
-   */
+  /** @param inLine whether the first key continues the current line */
   private void mapping(JsonObject object, int indent, boolean inLine) {
     boolean first = inLine;
-    // kubectl's order isn't transitive for all keys. List.sort may throw then, but a TreeMap
-    // doesn't.
+    // kubectl's order isn't transitive for all keys, which can make List.sort throw. A TreeMap
+    // tolerates that.
     Map<String, JsonElement> sorted = new TreeMap<>(KeyOrder.INSTANCE);
     sorted.putAll(object.asMap());
     for (Map.Entry<String, JsonElement> entry : sorted.entrySet()) {
@@ -150,7 +148,7 @@ final class YamlPrinter {
     }
   }
 
-  /** Writes a text, and folds a long line at a single space. */
+  /** Writes a string, folding long lines at single spaces. */
   private void words(String text, int indent, boolean mayFold) {
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       boolean single =

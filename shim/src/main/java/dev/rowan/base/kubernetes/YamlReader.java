@@ -21,11 +21,15 @@ import org.snakeyaml.engine.v2.events.ScalarEvent;
 import org.snakeyaml.engine.v2.events.SequenceStartEvent;
 
 /**
- * Reads a YAML mapping as a JSON tree, within a {@link Budget}. Uses the parser's events, because
- * the library's own trees have no limits on depth or size. Not thread-safe.
+ * Parses a YAML mapping into a JSON tree, within the limits of a {@link Budget}. The tree is built
+ * from the parser's events, because the library's own trees have no limits on depth or size. Not
+ * thread-safe.
  */
 final class YamlReader {
-  /** The parser copies a long word again for each buffer that it spans. */
+  /**
+   * The maximum size of the parser's buffer. It is large because the parser copies a long token
+   * again for each buffer that the token spans.
+   */
   private static final int BUFFER_CHARS_MAX = 512 << 10;
 
   private static final Pattern NUMBER =
@@ -45,18 +49,18 @@ final class YamlReader {
   }
 
   /**
-   * Reads one document.
+   * Parses a single document.
    *
-   * @param root receives the fields, and is returned; after a failure, it has the fields that were
-   *     read so far
-   * @throws IOException if the value isn't one YAML mapping
-   * @throws LimitException beyond a limit
+   * @param root receives the fields, and is returned; after a failure, it contains the fields that
+   *     were read up to that point
+   * @throws IOException if the value isn't a single YAML mapping
+   * @throws LimitException if a limit is exceeded
    */
   static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
     Budget.requireDecodable(yaml.size());
     String text = yaml.toStringUtf8();
-    // Go's YAML 1.1 ends lines at these characters, and indents what follows. This parser would
-    // keep the blanks.
+    // These characters are rejected because Go's YAML 1.1 treats them as line breaks and indents
+    // the text after them, whereas this parser would keep that indentation as part of the string.
     require(text.chars().noneMatch(c -> c == 0x85 || c == 0x2028 || c == 0x2029));
     new YamlReader(text).document(root);
     return root;
@@ -64,7 +68,8 @@ final class YamlReader {
 
   private void document(JsonObject root) throws IOException {
     require(next().getEventId() == Event.ID.StreamStart);
-    // The parser would copy the prefix of a %TAG into each node that uses it.
+    // %TAG directives are rejected, because the parser would copy the tag's prefix into each node
+    // that uses it.
     require(next() instanceof DocumentStartEvent start && start.getTags().isEmpty());
     require(next() instanceof MappingStartEvent);
     var _ = mapping(root);
@@ -75,14 +80,15 @@ final class YamlReader {
   private Event next() throws IOException {
     try {
       return events.next();
-    } catch (RuntimeException e) { // not only YamlEngineException: a wrong escape throws others
+    } catch (RuntimeException e) {
+      // An invalid escape throws exceptions other than YamlEngineException.
       throw new IOException("the value is not YAML", e);
     }
   }
 
   private static void require(boolean expected) throws IOException {
     if (!expected) {
-      throw new IOException("the value is not one mapping that JSON can hold");
+      throw new IOException("the value is not a single mapping that JSON can represent");
     }
   }
 
@@ -90,7 +96,7 @@ final class YamlReader {
     if (event instanceof AliasEvent alias) {
       JsonElement original = anchored.get(alias.getAlias().getValue());
       if (original == null) {
-        throw new IOException("an alias has no complete anchor");
+        throw new IOException("an alias refers to an undefined or incomplete anchor");
       }
       return copy(original);
     }
@@ -109,7 +115,7 @@ final class YamlReader {
     budget.enter();
     for (Event key = next(); key.getEventId() != Event.ID.MappingEnd; key = next()) {
       if (!(key instanceof ScalarEvent name)) {
-        throw new IOException("a key is not a text");
+        throw new IOException("a key is not a string");
       }
       object.add(budget.field(name.getValue()), node(next()));
     }
@@ -128,8 +134,8 @@ final class YamlReader {
   }
 
   /**
-   * kube-apiserver writes null, booleans and numbers as JSON does, and quotes texts that look like
-   * them.
+   * Converts a scalar. kube-apiserver writes null, booleans and numbers as in JSON, and quotes any
+   * string that looks like one of them.
    */
   private JsonElement scalar(ScalarEvent scalar) {
     String text = scalar.getValue();
@@ -143,13 +149,16 @@ final class YamlReader {
     };
   }
 
-  /** Go reads 12e5678 as a string, because no number is that large. */
+  /**
+   * Returns whether Go would parse the scalar as a number. Go parses 12e5678 as a string, because
+   * it is too large for any numeric type.
+   */
   private static boolean isNumber(String text) {
     return NUMBER.matcher(text).matches()
         && (GoText.isShortInteger(text) || Double.isFinite(Double.parseDouble(text)));
   }
 
-  /** An alias counts like the nodes that it stands for. */
+  /** Copies the target of an alias, and charges all the copied nodes to the budget. */
   private JsonElement copy(JsonElement original) {
     if (original.isJsonNull() || original.isJsonPrimitive()) {
       var _ = budget.text(original.isJsonNull() ? "" : original.getAsString());

@@ -9,14 +9,18 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last deletion of the namespace that a command names.
+ * The most recent deletion of the namespace that a command refers to.
  *
- * @param before the last revision before the deletion began
- * @param ended whether the namespace's key was deleted
- * @param current whether nobody had created the namespace again
+ * @param before the last revision before the deletion started
+ * @param ended whether the deletion has finished, meaning that the namespace's key was deleted
+ * @param current whether this is the namespace's latest state, meaning that it had not been
+ *     recreated
  */
 record DeletedNamespace(long before, boolean ended, boolean current) {
-  /** Finds the last deletion that began up to a moment; null if none is known. */
+  /**
+   * Finds the most recent deletion that started no later than {@code until}. Returns null if none
+   * is known.
+   */
   static @Nullable DeletedNamespace find(HistorySource source, KeyNames names, Moment until)
       throws CommandException {
     if (names.namespace().isEmpty()) {

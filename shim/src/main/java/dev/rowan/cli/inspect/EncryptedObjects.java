@@ -13,11 +13,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks that Kubernetes keeps the encrypted objects that an undelete has written. Rowan cannot see
- * their owners, and Kubernetes deletes an object whose owner has a new uid. Not thread-safe.
+ * Checks that Kubernetes keeps the encrypted objects that an undelete has written. The check is
+ * needed because Rowan cannot read their owner references, and Kubernetes deletes an object whose
+ * owner has a new UID. Not thread-safe.
  */
 final class EncryptedObjects {
-  /** The garbage collector needs less than a second, and deletes 20 objects in each. */
+  /**
+   * The minimum time to wait for Kubernetes' garbage collector, which reacts within a second and
+   * deletes 20 objects per second.
+   */
   private static final Duration WAIT_MIN = Duration.ofSeconds(5);
 
   private static final Duration WAIT_EACH = Duration.ofMillis(100);
@@ -25,10 +29,10 @@ final class EncryptedObjects {
   private static final Pattern CORE_KEY =
       Pattern.compile(".*/(secrets|configmaps)/([a-z0-9.-]+)/([a-z0-9.-]+)");
 
-  /** The revisions at which the keys were written. */
+  /** The revision at which each key was written. */
   private final Map<ByteString, Long> written = new LinkedHashMap<>();
 
-  /** Reads the store. */
+  /** Checks whether a key exists in the store. */
   interface Keys {
     boolean exists(ByteString key) throws CommandException;
   }
@@ -37,7 +41,10 @@ final class EncryptedObjects {
     written.put(key, revision);
   }
 
-  /** Waits for the garbage collector. Returns the number of objects that it has deleted. */
+  /**
+   * Waits for the garbage collector, and returns the number of restored objects that it has
+   * deleted.
+   */
   int check(Keys store, Consumer<String> notes) throws CommandException {
     if (written.isEmpty()) {
       return 0;
@@ -55,13 +62,18 @@ final class EncryptedObjects {
     }
     if (!remedies.isEmpty()) {
       notes.accept(
-          "Kubernetes has deleted objects again, because their owners are gone or have new uids. Within five minutes, these commands create them without owners:"
+          "Kubernetes has deleted some objects again, because their owners no longer "
+              + "exist or have new UIDs. To recreate them without owners, run these commands "
+              + "within five minutes:"
               + VisibleText.list(remedies));
     }
     return remedies.size();
   }
 
-  /** kube-apiserver decrypts the object for a list at the revision at which it existed. */
+  /**
+   * Returns a command that recreates the object without its owner references. The command lists the
+   * object at a revision at which it existed, so that kube-apiserver decrypts it.
+   */
   private static String remedy(String key, long revision) {
     Matcher parts = CORE_KEY.matcher(key);
     if (!parts.matches()) {

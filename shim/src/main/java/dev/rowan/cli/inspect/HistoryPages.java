@@ -20,14 +20,14 @@ import java.util.function.Consumer;
 
 /** Fetches all results of an inspection, page by page. */
 record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) {
-  /** Stands for all changes that are known. */
+  /** A {@code since} value that selects all known changes. */
   private static final Moment EVER = Moment.getDefaultInstance();
 
   /**
-   * Returns these pages, or the pages of all known changes if the history begins after {@code
-   * since}. A request for manifests stays unchanged, and is rejected later.
+   * Returns these pages, or the pages of all known changes if the history starts after {@code
+   * since}. A request for manifests is left unchanged, and is rejected later.
    *
-   * @param notes receives a note on where the history begins
+   * @param notes receives a note that states where the history starts
    */
   HistoryPages clampedToHistory(Consumer<String> notes) throws CommandException {
     return switch (asked.question()) {
@@ -39,7 +39,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     };
   }
 
-  /** A note for each gap in which changes of the question's time are missing. */
+  /** Returns a note for each gap in the history that overlaps the requested period. */
   List<String> gapNotes() throws CommandException {
     HistoryChangesRequest.Builder one = request(ValueForm.NONE).setLimit(1).setShowSecrets(false);
     switch (asked.question()) {
@@ -53,15 +53,17 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     }
     return source.changes(one.build()).getGapsList().stream()
         .map(gap ->
-            ("the history has a gap between the revisions %d and %d, which the source had compacted"
-                    + " before they were copied. It has only the last change of each key there, and"
-                    + " lists all deletions at the gap's beginning")
+            ("the history has a gap between revisions %d and %d, because the source "
+                + "compacted them before they were copied. In this gap, the history contains "
+                + "only the last change of each key, and lists all deletions at the start of "
+                + "the gap")
                 .formatted(gap.getAfterRevision(), gap.getUntilRevision()))
         .toList();
   }
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
-    // Manifests of other deletions would bring back objects that the user didn't request.
+    // A request for manifests is never clamped, because manifests for other deletions would restore
+    // objects that the user didn't ask for.
     if (since.equals(EVER) || asked.output().isForKubectl()) {
       return true;
     }
@@ -75,7 +77,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
       if (!own || status.getCode() != Status.Code.OUT_OF_RANGE) {
         throw e;
       }
-      notes.accept(e.getMessage() + ". These are all changes that are known");
+      notes.accept(e.getMessage() + ". Showing all known changes");
       return false;
     }
   }
@@ -86,12 +88,15 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     return new HistoryPages(source, other, keys);
   }
 
-  /** Receives a row. */
+  /** Receives each row of the result. */
   interface Visitor {
     void accept(HistoryRow row) throws CommandException;
   }
 
-  /** Visits all rows: changes newest first, or keys in their order. */
+  /**
+   * Visits all rows. Changes are visited from newest to oldest, and the keys of a state in key
+   * order.
+   */
   void forEach(ValueForm form, Visitor visitor) throws CommandException {
     switch (asked.question()) {
       case Inspection.Question.History(Moment since, Moment until) ->
@@ -148,13 +153,14 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
       for (HistoryRow row : page.getRowsList()) {
         visitor.accept(row);
       }
-      // The following pages read the same revision, despite concurrent writes.
+      // Later pages are pinned to the revision of the first page, so that concurrent writes don't
+      // affect them.
       Moment first = Moment.newBuilder().setRevision(page.getAt().getRevision()).build();
       request.setAt(first).setKey(page.getNextKey());
     } while (page.getMore());
   }
 
-  /** Passes a file of manifests to the consumer, in parts. */
+  /** Streams a manifest file to the consumer in chunks. */
   void manifests(Consumer<HistoryManifestsResponse> parts) throws CommandException {
     HistoryManifestsRequest.Builder request =
         HistoryManifestsRequest.newBuilder()
@@ -168,12 +174,12 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
       case Inspection.Question.Deleted(Moment since, Moment until) ->
           request.setDeletedSince(since).setAt(until);
       case Inspection.Question.History _ ->
-          throw new IllegalArgumentException("changes are no manifests");
+          throw new IllegalArgumentException("a list of changes cannot be printed as manifests");
     }
     source.manifests(request.build(), parts);
   }
 
-  /** The row's key as text. Bytes that aren't text are escaped. */
+  /** Returns the row's key as a string. A key that isn't valid UTF-8 is escaped. */
   static String name(HistoryRow row) {
     ByteString key = row.getKv().getKey();
     return key.isValidUtf8() ? key.toStringUtf8() : TextFormat.escapeBytes(key);

@@ -9,9 +9,12 @@ import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import java.util.function.Consumer;
 
-/** Serves the History service's requests from a server or a database. Not thread-safe. */
+/**
+ * Executes the requests of the History service, either through a server or directly against a
+ * database. Not thread-safe.
+ */
 interface HistorySource extends AutoCloseable {
-  /** Opens a store. */
+  /** Connects to the store's servers, or opens its database. */
   static HistorySource open(Inspection.Store store) throws CommandException {
     return switch (store) {
       case Inspection.Store.Served served -> ServedHistory.open(served.servers());
@@ -23,7 +26,7 @@ interface HistorySource extends AutoCloseable {
 
   HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException;
 
-  /** Passes a YAML file to the consumer, in parts. */
+  /** Streams a YAML file to the consumer in chunks. */
   void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException;
 

@@ -6,19 +6,19 @@ import dev.rowan.proto.rowanpb.Moment;
 import java.util.List;
 
 /**
- * A command's request to the history.
+ * A query of the history, as specified on the command line.
  *
- * @param showSecrets whether the values of Secrets are shown
+ * @param showSecrets whether to show the values of Secrets
  */
 public record Inspection(
     Store store, Question question, KeyNames names, Output output, boolean showSecrets) {
 
-  /** Where the store is. */
+  /** The location of the store to query. */
   public sealed interface Store {
     /**
-     * The servers of one store. One of them must be reachable.
+     * A store that is queried through its servers, at least one of which must be reachable.
      *
-     * @param flags name them in a later command
+     * @param flags the flags that a follow-up command needs to reach the same servers
      */
     record Served(List<LiveSource> servers, List<String> flags) implements Store {
       public Served {
@@ -27,33 +27,36 @@ public record Inspection(
       }
     }
 
-    /** A database. */
+    /** A store that is read directly from its database. */
     record InDatabase(Endpoint endpoint) implements Store {}
   }
 
-  /** The kind of request. */
+  /** The kind of query. */
   public sealed interface Question {
-    /** The changes between two moments. */
+    /** Requests the changes between two points in time. */
     record History(Moment since, Moment until) implements Question {}
 
-    /** The state at a moment. */
+    /** Requests the state at a point in time. */
     record State(Moment at) implements Question {}
 
-    /** The deletions between two moments. */
+    /** Requests the deletions between two points in time. */
     record Deleted(Moment since, Moment until) implements Question {}
   }
 
   /** The output format. */
   public enum Output {
-    /** For people to read. */
+    /** Human-readable text. */
     TEXT,
     /** Kubernetes objects as YAML documents. */
     YAML,
     /** One line of JSON for each row. */
     JSON,
-    /** For {@code kubectl apply}. */
+    /** Manifests for {@code kubectl apply}. */
     MANIFEST,
-    /** For {@code kubectl replace}: objects that are back, with their owners and field managers. */
+    /**
+     * Manifests for {@code kubectl replace}, which restore the owner references and field managers
+     * of recreated objects.
+     */
     OWNERSHIP;
 
     boolean isForKubectl() {

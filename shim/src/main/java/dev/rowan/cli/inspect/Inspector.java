@@ -18,12 +18,13 @@ public final class Inspector {
   /**
    * Prints the results of an inspection.
    *
-   * @param out receives the output in parts
-   * @param redirected whether the output goes to a file or a program. A single value then keeps its
-   *     line endings
-   * @param notes receives notes for the user. They stay visible if the output goes to another
-   *     program
-   * @throws CommandException if the store can't be read, or nothing is found; the message says why
+   * @param out receives the output in chunks
+   * @param redirected whether the output goes to a file or a pipe, in which case a single value
+   *     keeps its line endings
+   * @param notes receives notes for the user, which remain visible when the output is piped to
+   *     another program
+   * @throws CommandException if the store can't be read or nothing is found; the message explains
+   *     why
    */
   public static void run(
       Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
@@ -64,7 +65,7 @@ public final class Inspector {
     }
   }
 
-  /** Prints manifests, and then their summary. Returns false if there are none. */
+  /** Prints the manifests, followed by their summary. Returns false if there are none. */
   private static boolean printManifests(
       HistoryPages pages, NextCommands next, Consumer<String> out, Consumer<String> notes)
       throws CommandException {
@@ -90,20 +91,24 @@ public final class Inspector {
     };
   }
 
-  /** Names the moment just before a namespace's deletion. Its last moments lack most objects. */
+  /**
+   * Reports the revision just before the deletion of a namespace started, because most of its
+   * objects are already missing at later revisions.
+   */
   private static void noteBeginning(
       DeletedNamespace deleted, Inspection asked, Consumer<String> notes) {
     String name = "namespace " + VisibleText.of(asked.names().namespace());
     if (asked.question() instanceof Inspection.Question.Deleted) {
-      notes.accept("the deletion of %s began after revision %d".formatted(name, deleted.before()));
+      notes.accept("the deletion of %s started after revision %d".formatted(name, deleted.before()));
     } else if (deleted.current()) {
       notes.accept(
-          "the deletion of %s had begun by then. --at %d shows it just before"
+          ("the deletion of %s had already started by then. --at %d shows it just before "
+              + "the deletion")
               .formatted(name, deleted.before()));
     }
   }
 
-  /** Says what keeps a namespace in Terminating. Returns whether it still is. */
+  /** Reports why a namespace is stuck in Terminating. Returns whether it is still terminating. */
   private static boolean noteBlockers(
       HistorySource source, Inspection asked, Consumer<String> notes) throws CommandException {
     Moment now = Moment.getDefaultInstance();
@@ -112,7 +117,8 @@ public final class Inspector {
       return false;
     }
     notes.accept(
-        "namespace %s is still terminating. Until it ends, Kubernetes refuses new objects there, and the manifests lack the objects that are left"
+        ("namespace %s is still terminating. Until it has been removed, Kubernetes refuses"
+            + " new objects in it, and the manifests omit the objects that still exist")
             .formatted(VisibleText.of(asked.names().namespace())));
     Termination termination = new Termination();
     var left =
@@ -126,14 +132,16 @@ public final class Inspector {
       new HistoryPages(source, left, KeyNames.Keys.of(asked.names().etcdPrefix(), true))
           .forEach(ValueForm.TEXT, row -> termination.add(row.getText()));
     } catch (CommandException e) {
-      notes.accept("Rowan cannot see what blocks it: " + e.getMessage());
+      notes.accept("Rowan cannot determine what is blocking it: " + e.getMessage());
     }
     if (!termination.reasons().isEmpty()) {
-      notes.accept("this blocks it:" + VisibleText.list(termination.reasons()));
+      notes.accept("it is blocked by:" + VisibleText.list(termination.reasons()));
     }
     if (!termination.commands().isEmpty()) {
       notes.accept(
-          "run any patch of a volume (pv) now: it keeps the disk. If the controllers are gone, the other commands skip their clean-up. Then wait for the namespace's end, and begin again:"
+          "run any command that patches a volume (pv) now, to keep its disk. If the "
+              + "controllers no longer exist, the other commands skip their clean-up. Then wait"
+              + " until the namespace has been removed, and start over:"
               + VisibleText.list(termination.commands()));
     }
     return true;
@@ -146,7 +154,10 @@ public final class Inspector {
     return printing.end();
   }
 
-  /** Begins the output with the first row, so that other keys can be tried if there is none. */
+  /**
+   * Delays all output until the first row arrives, so that other keys can be tried if there are no
+   * rows.
+   */
   private static final class Printing implements HistoryPages.Visitor {
     private final HistoryPages pages;
     private final Consumer<String> out;
@@ -209,13 +220,13 @@ public final class Inspector {
       case Inspection.Question.State _ ->
           names
               + (asked.output().isForKubectl()
-                  ? " had no object that needs a manifest then"
-                  : " did not exist then; rowan history shows when it did");
+                  ? " had no object that needs a manifest at that time"
+                  : " did not exist at that time; rowan history shows when it did");
       case Inspection.Question.Deleted _ ->
           switch (asked.output()) {
-            case MANIFEST -> "no deleted object of " + names + " is missing now";
+            case MANIFEST -> "no deleted object of " + names + " is still missing";
             case OWNERSHIP ->
-                "no object of " + names + " that is back lacks its owners or field managers";
+                "no recreated object of " + names + " is missing its owners or field managers";
             case TEXT, YAML, JSON -> "no such deletion of " + names + " is known";
           };
     };

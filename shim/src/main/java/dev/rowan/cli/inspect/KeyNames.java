@@ -8,21 +8,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves a key from the command line to ranges of the store. A Kubernetes object may have the
- * name that kubectl takes.
+ * Resolves a key from the command line to key ranges in the store. A Kubernetes object can also be
+ * named as in kubectl.
  *
  * <pre>
  * /registry/deployments/shop/web   that key
  * deployments/shop/web             that key, or /registry/deployments/shop/web
  * deploy/web -n shop               /registry/deployments/shop/web
- * deploy -n shop                   all keys below /registry/deployments/shop/
+ * deploy -n shop                   all keys under /registry/deployments/shop/
  * nodes/one                        /registry/minions/one
  * widgets.example.com/shop/a       /registry/example.com/widgets/shop/a
  * </pre>
  *
- * @param text empty for all objects
- * @param namespace shows only the objects of this Kubernetes namespace; empty for all
- * @param etcdPrefix kube-apiserver's --etcd-prefix. It gets a slash at both ends
+ * @param text the name as entered by the user; empty for all objects
+ * @param namespace restricts the results to this Kubernetes namespace; empty for all namespaces
+ * @param etcdPrefix kube-apiserver's --etcd-prefix, which is normalized to start and end with a
+ *     slash
  */
 public record KeyNames(String text, String namespace, String etcdPrefix) {
   public static final String REGISTRY = "/registry/";
@@ -32,9 +33,9 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
   }
 
   /**
-   * Keys to look for.
+   * A key or a range of keys to search.
    *
-   * @param rangeEnd as in etcd's requests; empty for a single key
+   * @param rangeEnd the end of the range, as in etcd's requests; empty for a single key
    */
   record Keys(String name, ByteString key, ByteString rangeEnd) {
     static Keys of(String name, boolean prefix) {
@@ -48,17 +49,17 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
     }
   }
 
-  /** Whether the text may name a resource of Kubernetes. */
+  /** Returns whether the name is relative, and could therefore refer to a Kubernetes resource. */
   boolean isRelative() {
     return !text.isEmpty() && !text.startsWith("/");
   }
 
-  /** The text up to its first slash. */
+  /** Returns the part of the name before its first slash. */
   String resource() {
     return text.split("/", 2)[0];
   }
 
-  /** The path of the resource if it is built in; null otherwise. */
+  /** Returns the storage path of the resource if it is built in, and null otherwise. */
   @Nullable String builtInPath() {
     return isRelative() ? ResourcePaths.of(ResourcePaths.Name.of(resource())) : null;
   }
@@ -68,9 +69,10 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
   }
 
   /**
-   * The ranges that the text may mean without a look at the store, the likeliest first.
+   * Returns the candidate ranges for the name that can be determined without reading the store,
+   * with the most likely first.
    *
-   * @param prefix whether the text is a prefix even without a slash at its end
+   * @param prefix whether to treat the name as a prefix even if it doesn't end with a slash
    */
   List<Keys> meanings(boolean prefix) {
     if (!isRelative()) {
@@ -87,7 +89,10 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
     return meant;
   }
 
-  /** The ranges that the text may mean if its resource has this path. */
+  /**
+   * Returns the candidate ranges for the name, assuming that its resource is stored under the given
+   * path.
+   */
   List<Keys> below(String path, boolean prefix) {
     String folder = etcdPrefix + path + "/";
     String rest = text.contains("/") ? text.split("/", 2)[1] : "";

@@ -22,26 +22,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tries what a name from the command line may mean, and says why nothing was found. It tells a name
- * that Rowan doesn't understand from a key that didn't exist. Not thread-safe.
+ * Tries each possible interpretation of a name from the command line. If nothing is found, it
+ * explains why, distinguishing a name that Rowan doesn't understand from a key that didn't exist.
+ * Not thread-safe.
  */
 final class KeySearch {
   private static final String DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions/";
 
-  /** Most requests of a search for a hint. */
+  /** The maximum number of pages to request when searching for a hint. */
   private static final int PAGES_MAX = 30;
 
-  /** Most keys that a hint names. */
+  /** The maximum number of keys that a hint lists. */
   private static final int NAMED_MAX = 5;
 
   private final HistorySource source;
   private final KeyNames names;
   private final List<Keys> searched = new ArrayList<>();
 
-  /** The paths of the resource; empty if Rowan knows no such resource. */
+  /** The storage paths of the resource; empty if Rowan doesn't know the resource. */
   private List<String> paths = List.of();
 
-  /** Does a command's work on some keys. Returns false if it finds nothing there. */
+  /**
+   * Runs a command on one candidate range of keys. Returns false if it finds nothing in that range.
+   */
   interface Attempt {
     boolean run(Keys keys) throws CommandException;
   }
@@ -52,9 +55,9 @@ final class KeySearch {
   }
 
   /**
-   * Makes attempts until one finds something. Returns whether one did.
+   * Runs the attempt on each candidate range until it finds something, and returns whether it did.
    *
-   * @param prefix whether the name is a prefix even without a slash at its end
+   * @param prefix whether to treat the name as a prefix even if it doesn't end with a slash
    */
   boolean find(boolean prefix, Attempt attempt) throws CommandException {
     List<CommandException> denials = new ArrayList<>();
@@ -90,7 +93,7 @@ final class KeySearch {
         }
       } catch (CommandException e) {
         requireDenied(e);
-        denials.add(e); // the user may mean, and may read, the next keys
+        denials.add(e); // The user may have meant a later candidate, and be allowed to read it.
       }
     }
     return false;
@@ -102,7 +105,10 @@ final class KeySearch {
     }
   }
 
-  /** Finds custom resources by their definitions, which may be deleted too. */
+  /**
+   * Finds the storage paths of a custom resource by searching the CustomResourceDefinitions,
+   * including deleted ones.
+   */
   private List<String> customPaths(ResourcePaths.Name name) throws CommandException {
     String folder = names.etcdPrefix() + DEFINITIONS;
     Map<String, HistoryRow> definitions = new TreeMap<>();
@@ -118,7 +124,7 @@ final class KeySearch {
         definitions.keySet().stream()
             .filter(definition -> plurals.contains(ResourcePaths.Name.of(definition).word()))
             .collect(Collectors.toCollection(ArrayList::new));
-    // Definitions are large, so their other names are read only if no plural fits.
+    // Definitions are large, so their other names are read only if no plural name matches.
     for (Map.Entry<String, HistoryRow> each : definitions.entrySet()) {
       if (found.isEmpty() && otherNames(each.getValue()).contains(name.word())) {
         found.add(each.getKey());
@@ -127,7 +133,10 @@ final class KeySearch {
     return found.stream().map(each -> each.replaceFirst("([^.]*)\\.(.*)", "$2/$1")).toList();
   }
 
-  /** The singular, the kind and the short names of a definition, in lower case. */
+  /**
+   * Returns the singular name, the kind and the short names of a CustomResourceDefinition, in lower
+   * case.
+   */
   private Set<String> otherNames(HistoryRow definition) throws CommandException {
     HistoryChangesRequest.Builder newest =
         HistoryChangesRequest.newBuilder().setKey(definition.getKv().getKey()).setLimit(1);
@@ -138,13 +147,13 @@ final class KeySearch {
     return all;
   }
 
-  /** The keys that were searched, and their namespace. */
+  /** Describes the keys that were searched and their namespace, for use in a message. */
   String searched() {
     return String.join(" or ", searched.stream().map(Keys::name).toList())
         + (names.namespace().isEmpty() ? "" : " in namespace " + names.namespace());
   }
 
-  /** Whether one of the searched keys has existed at any time that the store knows. */
+  /** Returns whether any of the searched keys has existed at any time in the retained history. */
   private boolean isKnown() throws CommandException {
     KeyFilter filter = KeyFilter.newBuilder().setNamespace(names.namespace()).build();
     for (Keys keys : searched) {
@@ -156,10 +165,10 @@ final class KeySearch {
   }
 
   /**
-   * Reports that nothing was found.
+   * Creates the error for a search that found nothing.
    *
-   * @param understood the text if the name is right
-   * @param doubtful the text before a hint, if the name may be the cause
+   * @param understood the message to use if the name appears to be correct
+   * @param doubtful the message that precedes a hint, if the name may be wrong
    */
   CommandException nothing(String understood, String doubtful) throws CommandException {
     String hint = isKnown() ? "" : hint();
@@ -178,20 +187,21 @@ final class KeySearch {
           + String.join(" or ", prefixes);
     }
     if (names.isRelative() && paths.isEmpty()) {
-      return "Rowan knows no Kubernetes resource \"%s\" either: use a name that kubectl get takes, or a whole key"
+      return ("Rowan doesn't know a Kubernetes resource \"%s\" either: use a name that kubectl "
+          + "get accepts, or a full key")
           .formatted(names.resource());
     }
     if (prefixes.isEmpty() && !names.namespace().isEmpty()) {
-      return "Rowan knows no such namespace: check its name";
+      return "Rowan doesn't know this namespace: check its name";
     }
     Set<String> namesakes = namesakes();
     if (searched.stream().anyMatch(keys -> namesakes.contains(keys.name()))) {
-      return "That key is outside of the namespace: leave out --namespace";
+      return "That key is outside the namespace: omit --namespace";
     }
-    return namesakes.isEmpty() ? "" : "These have that name: " + String.join(", ", namesakes);
+    return namesakes.isEmpty() ? "" : "These keys have that name: " + String.join(", ", namesakes);
   }
 
-  /** The values of --etcd-prefix below which a namespace has existed. */
+  /** Returns the values of --etcd-prefix under which the namespace has existed. */
   private Set<String> prefixesWith(String namespace) throws CommandException {
     String ending = "namespaces/" + namespace;
     return keysEndingWith(new Keys("", KeyRange.NO_END, KeyRange.NO_END), "/" + ending)
@@ -199,7 +209,7 @@ final class KeySearch {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Objects of the same resource and name in other namespaces. */
+  /** Returns the keys of objects with the same resource and name in other namespaces. */
   private Set<String> namesakes() throws CommandException {
     Set<String> keys = new TreeSet<>();
     String text = names.text();
@@ -225,7 +235,10 @@ final class KeySearch {
     return changes(keys, filter, Integer.MAX_VALUE);
   }
 
-  /** The newest changes, without values. None if the user may not read the keys. */
+  /**
+   * Returns the most recent changes, without their values. The list is empty if the user isn't
+   * allowed to read the keys.
+   */
   private List<HistoryRow> changes(Keys keys, KeyFilter filter, int enough)
       throws CommandException {
     HistoryChangesRequest.Builder request =

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Sums up a file of manifests: first the losses, then the objects that come back changed, each with
- * the reason. Not thread-safe.
+ * Summarizes a manifest file. The summary lists the omitted objects first, and then the objects
+ * that are restored with changes, each with the reason. Not thread-safe.
  */
 final class ManifestReport {
   private static final String COMMENT = "# ";
@@ -24,18 +24,21 @@ final class ManifestReport {
   private static final List<Fate> LISTED =
       List.of(Fate.UNREADABLE, Fate.LEFT_OUT, Fate.INCLUDED, Fate.UPDATED);
 
-  /** The titles of objects, by their fate and its text. */
+  /** The display names of the objects, grouped by outcome and then by explanation. */
   private final Map<Fate, Map<String, List<String>>> groups = new EnumMap<>(Fate.class);
 
   private final Map<Fate, Integer> counts = new EnumMap<>(Fate.class);
   private final Map<String, Integer> generatedKinds = new TreeMap<>();
 
-  /** An older server sends no entries. Its comments say what it left out. */
+  /**
+   * The comments in the YAML. They are the only record of omitted objects when the server is an
+   * older version that sends no entries.
+   */
   private final Set<String> comments = new LinkedHashSet<>();
 
   private boolean hasText;
 
-  /** Whether an entry stands for an unknown number of lost objects. */
+  /** Whether any entry covers a whole prefix, and thus an unknown number of lost objects. */
   private boolean hasLostPrefix;
 
   void add(HistoryManifestsResponse part) {
@@ -69,7 +72,7 @@ final class ManifestReport {
     }
   }
 
-  /** Whether the file has a document or a comment. */
+  /** Returns whether the file contains any document or comment. */
   boolean hasText() {
     return hasText;
   }
@@ -87,7 +90,7 @@ final class ManifestReport {
     if (!generatedKinds.isEmpty()) {
       List<String> kinds = new ArrayList<>();
       generatedKinds.forEach((kind, count) -> kinds.add(count + " " + VisibleText.of(kind)));
-      notes.accept("Kubernetes generates these by itself: " + String.join(", ", kinds));
+      notes.accept("Kubernetes generates these automatically: " + String.join(", ", kinds));
     }
     if (hasText) {
       notes.accept(total());
@@ -99,7 +102,7 @@ final class ManifestReport {
     int lost = count(Fate.LEFT_OUT) + count(Fate.UNREADABLE);
     return "objects in the manifests: "
         + (count(Fate.INCLUDED) + updated)
-        + (updated == 0 ? "" : " (" + updated + " are back already)")
+        + (updated == 0 ? "" : " (" + updated + " already recreated)")
         + ". Left out, apart from those that Kubernetes generates: "
         + lost
         + (hasLostPrefix ? ", where a whole prefix counts as one" : "");
@@ -109,7 +112,7 @@ final class ManifestReport {
     return counts.getOrDefault(fate, 0);
   }
 
-  /** Indented lines with as many titles as fit. */
+  /** Formats the titles as indented lines, with as many titles on each line as will fit. */
   private static String lines(List<String> titles) {
     StringBuilder text = new StringBuilder();
     int lineStart = -LINE_CHARS;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class EtcdErrorTest {
-  /** W-5. */
+  /** Covers rule W-5 of the contract. */
   @Test
-  void codesAreWrittenAsGoWritesThem() {
+  void errorTextIsFormattedAsInGo() {
     assertThat(EtcdError.COMPACTED.goText())
         .isEqualTo(
             "rpc error: code = OutOfRange desc ="

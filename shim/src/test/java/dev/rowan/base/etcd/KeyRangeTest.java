@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** C-3. */
+/** Tests how {@code key} and {@code range_end} define a range of keys (C-3). */
 class KeyRangeTest {
   private static byte[] bytes(String key) {
     return key.getBytes(StandardCharsets.ISO_8859_1);
@@ -27,7 +27,7 @@ class KeyRangeTest {
   }
 
   @Test
-  void withoutAnEndItIsOneKey() {
+  void emptyRangeEndSelectsSingleKey() {
     KeyRange range = range("a", "");
 
     assertThat(range.single()).isTrue();
@@ -36,13 +36,13 @@ class KeyRangeTest {
   }
 
   @Test
-  void theEndIsExcluded() {
+  void rangeExcludesItsEndKey() {
     assertThat(in(range("a", "c"))).containsExactly("a", "a\0", "b", "bz");
     assertThat(range("a", "a\0").single()).isFalse();
   }
 
   @Test
-  void aZeroByteIsNoEnd() {
+  void zeroByteAsRangeEndMeansNoUpperBound() {
     KeyRange range = range("bz", "\0");
 
     assertThat(range.to()).isNull();
@@ -51,13 +51,13 @@ class KeyRangeTest {
   }
 
   @Test
-  void bytesAreUnsigned() {
+  void keysAreComparedAsUnsignedBytes() {
     assertThat(in(range("\u007f", "\u00ff"))).containsExactly("\u007f", "\u0080");
   }
 
   @ParameterizedTest
   @CsvSource({"a,b,false", "a,a,true", "b,a,true", "a,'',false"})
-  void itIsEmptyIfItEndsBeforeItBegins(String key, String end, boolean empty) {
+  void rangeIsEmptyIfEndIsNotAfterStart(String key, String end, boolean empty) {
     assertThat(range(key, end).empty()).isEqualTo(empty);
   }
 
@@ -66,14 +66,14 @@ class KeyRangeTest {
   }
 
   @Test
-  void aPrefixEndsBeforeTheNextOne() {
+  void rangeEndOfPrefixIsThePrefixIncremented() {
     assertThat(endOf("/a")).isEqualTo("/b");
     assertThat(endOf("a\u00ff")).isEqualTo("b");
     assertThat(endOf("\u007f")).isEqualTo("\u0080");
   }
 
   @Test
-  void thereIsNoEndBehindTheLastKeys() {
+  void emptyOrAllOnesPrefixHasNoUpperBound() {
     assertThat(endOf("")).isEqualTo("\0");
     assertThat(endOf("\u00ff\u00ff")).isEqualTo("\0");
   }

@@ -13,17 +13,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class KeySelectionTest {
   @Test
-  void anEmptyFilterPassesEveryKey() {
+  void emptyFilterMatchesEveryKey() {
     assertThat(passing("", "", "a", "/registry/pods/default/a")).hasSize(2);
   }
 
   @Test
-  void keysContainTheGivenBytes() {
+  void substringFilterMatchesOnlyKeysThatContainIt() {
     assertThat(passing("web", "", "web", "/a/web-1", "/web/b", "/a/we", "eb")).hasSize(3);
   }
 
   @Test
-  void aNamespaceHasItsObjectsAndItself() {
+  void namespaceFilterMatchesNamespaceAndItsObjects() {
     assertThat(
             passing(
                 "",
@@ -37,7 +37,7 @@ class KeySelectionTest {
   }
 
   @Test
-  void otherKeysWithItsNameDoNotBelongToANamespace() {
+  void namespaceFilterRejectsKeysThatMerelyContainTheName() {
     assertThat(
             passing(
                 "",
@@ -57,7 +57,7 @@ class KeySelectionTest {
   }
 
   @Test
-  void bothConditionsHold() {
+  void keyMustMatchBothSubstringAndNamespace() {
     assertThat(passing("web", "shop", "/registry/pods/shop/web", "/registry/pods/shop/db"))
         .containsExactly("/registry/pods/shop/web");
   }
@@ -83,7 +83,7 @@ class KeySelectionTest {
     "/a/we, web, false",
     "/noise/web, web, false"
   })
-  void aSearchMayIgnoreTheCaseOfLettersAndLeaveOutPrefixes(
+  void filterCanIgnoreCaseAndExcludePrefixes(
       String key, String text, boolean passes) {
     KeySelection filter =
         new KeySelection(

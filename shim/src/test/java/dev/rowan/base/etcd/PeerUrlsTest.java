@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** CL-3. */
+/** Tests the validation and normalization of peer URLs (CL-3). */
 class PeerUrlsTest {
   @ParameterizedTest
   @ValueSource(
@@ -22,7 +22,7 @@ class PeerUrlsTest {
         "unix://socket:1",
         "unixs:///run/socket"
       })
-  void urlsThatEtcdAccepts(String url) {
+  void urlsAcceptedByEtcdAreValid(String url) {
     assertThat(PeerUrls.valid(List.of(url))).isTrue();
   }
 
@@ -40,12 +40,12 @@ class PeerUrlsTest {
         "http:host:2380",
         "ftp://host:2380"
       })
-  void urlsThatEtcdRejects(String url) {
+  void urlsRejectedByEtcdAreInvalid(String url) {
     assertThat(PeerUrls.valid(List.of("http://host:1", url))).isFalse();
   }
 
   @Test
-  void atLeastOneIsNeeded() {
+  void emptyUrlListIsInvalid() {
     assertThat(PeerUrls.valid(List.of())).isFalse();
   }
 
@@ -63,7 +63,7 @@ class PeerUrlsTest {
     "http://user@host:1,host:1",
     "http://host:1?x,host:1",
   })
-  void anAddressIsHostAndPort(String url, String address) {
+  void addressReturnsHostAndPortOfUrl(String url, String address) {
     assertThat(PeerUrls.address(url)).isEqualTo(address);
   }
 

@@ -89,7 +89,7 @@ class BudgetTest {
   }
 
   @Test
-  void aValueThatLooksLikeAnObjectIsNamedByItsKey() {
+  void undecodableObjectIsReportedByItsKey() {
     Manifests manifests = new Manifests(true);
     manifests.skip(utf8("/registry/a\n"), utf8("{\"apiVersion\":\"v1\",\"kind\":"));
     manifests.skip(utf8("/registry/health"), utf8("{\"health\":\"true\"}"));
@@ -98,7 +98,7 @@ class BudgetTest {
         .containsExactly("# Left out, because Rowan can't decode it: /registry/a\\n\n");
   }
 
-  /** A definition whose schema has "not" in "not", so many times. */
+  /** Returns a CustomResourceDefinition whose schema nests "not" to the given depth. */
   private static ByteString schema(int levels) {
     return schema(levels, field(4, utf8("last")));
   }

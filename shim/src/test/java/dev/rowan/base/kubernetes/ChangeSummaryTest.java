@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ChangeSummaryTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("/registry/deployments/shop/web");
 
-  /** Its image and generation, the second of each manager's last change, and its ready pods. */
+  /**
+   * A template for a Deployment. Its parameters are the image, the generation, the seconds in each
+   * manager's timestamp, and the number of ready pods.
+   */
   private static final String WEB =
       """
       {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"containers": [{"name": "web", "image": "%s"}]},
@@ -30,11 +33,12 @@ class ChangeSummaryTest {
   }
 
   /**
-   * In the second case, the manager's time stays, because its last change was in the same second.
+   * In the second case, the manager's timestamp doesn't change, because its previous change was
+   * made within the same second.
    */
   @ParameterizedTest
   @ValueSource(ints = {2, 1})
-  void aChangeNamesItsFieldAndItsManager(int second) {
+  void summaryReportsChangedFieldAndItsManager(int second) {
     Explanation change =
         between(KEY, WEB.formatted("1.20", 1, 1, 1, 0), WEB.formatted("1.30", 2, second, 1, 0));
 
@@ -50,7 +54,7 @@ class ChangeSummaryTest {
   }
 
   @Test
-  void aChangeOfStatusIsMarked() {
+  void statusChangeIsMarkedAsStatusOnly() {
     Explanation change =
         between(KEY, WEB.formatted("1.20", 1, 1, 1, 0), WEB.formatted("1.20", 1, 1, 2, 3));
 
@@ -58,9 +62,9 @@ class ChangeSummaryTest {
     assertThat(change.getManager()).isEqualTo("controller");
   }
 
-  /** kubectl scale leaves no entry if nobody had set the replicas. */
+  /** kubectl scale adds no managedFields entry if no manager had set the replicas. */
   @Test
-  void theHolderOfAnotherFieldWithTheSameNameIsNotBlamed() {
+  void changeIsNotAttributedToManagerOfFieldWithSameName() {
     String scaled =
         WEB.formatted("1", 1, 1, 5, 0).replace("\"spec\": {", "\"spec\": {\"ready\": %d, ");
 
@@ -68,7 +72,7 @@ class ChangeSummaryTest {
   }
 
   @Test
-  void aNewItemIsOneDifference() {
+  void addedOrRemovedListItemIsReportedAsOneDifference() {
     String before = WEB.formatted("1", 1, 1, 1, 0);
     String after =
         before.replace(
@@ -81,7 +85,7 @@ class ChangeSummaryTest {
   }
 
   @Test
-  void nobodyIsBlamedWithoutATrace() {
+  void noManagerIsReportedIfManagedFieldsAreInconclusive() {
     assertThat(
             between(KEY, WEB.formatted("1.20", 1, 1, 5, 0), WEB.formatted("1.30", 2, 1, 5, 0))
                 .getManager())
@@ -95,7 +99,7 @@ class ChangeSummaryTest {
         "{\"apiVersion\": \"v1\", \"kind\": \"Secret\", \"stringData\": {\"a\": \"%s\"}}",
         "damaged: %s"
       })
-  void theValuesOfSecretsStayHidden(String secret) {
+  void summaryDoesNotRevealSecretValues(String secret) {
     Explanation change =
         between(
             ByteString.copyFromUtf8("/registry/secrets/shop/a"),
@@ -106,7 +110,7 @@ class ChangeSummaryTest {
   }
 
   @Test
-  void otherValuesAreComparedAsText() {
+  void nonKubernetesValuesAreComparedAsText() {
     assertThat(between(KEY, "red", "green").getDifferences(0).getText()).isEqualTo("red → green");
   }
 }

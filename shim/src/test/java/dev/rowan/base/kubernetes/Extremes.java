@@ -6,11 +6,11 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Values that fit into a request, and cost far more than their size to decode or print. */
+/** Builds values that fit in a request, but are disproportionately expensive to decode or print. */
 public final class Extremes {
   private Extremes() {}
 
-  /** A custom resource in JSON. */
+  /** Returns a custom resource in JSON with the given spec. */
   public static ByteString widget(String spec) {
     return utf8(
         "{\"apiVersion\":\"example.com/v1\",\"kind\":\"Widget\","
@@ -19,28 +19,28 @@ public final class Extremes {
             + "}");
   }
 
-  /** JSON within so many objects. */
+  /** Wraps a JSON value in the given number of nested objects. */
   public static String nested(int levels, String inner) {
     return "{\"a\":".repeat(levels) + inner + "}".repeat(levels);
   }
 
-  /** A list of JSON with one item many times. */
+  /** Returns a JSON array that repeats one item the given number of times. */
   public static String list(String item, int times) {
     return "[" + (item + ",").repeat(times - 1) + item + "]";
   }
 
-  /** Numbered texts, with commas between them. */
+  /** Generates a string for each index, and joins the strings with commas. */
   public static String joined(int times, IntFunction<String> text) {
     return IntStream.range(0, times).mapToObj(text).collect(Collectors.joining(","));
   }
 
-  /** A pod in protobuf whose containers have two bytes each. */
+  /** Returns a pod in protobuf whose containers are empty, and so occupy only two bytes each. */
   public static ByteString emptyContainers(int count) {
     ByteString metadata = field(1, field(1, utf8("p")));
     return protobuf("v1", "Pod", metadata.concat(field(2, utf8("\22\0".repeat(count)))));
   }
 
-  /** YAML of a few hundred bytes that stands for a billion texts. */
+  /** Returns a few hundred bytes of YAML whose aliases expand to a billion strings. */
   public static ByteString aliases() {
     StringBuilder yaml =
         new StringBuilder("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\na0: &a0 x\n");
@@ -50,14 +50,14 @@ public final class Extremes {
     return utf8(yaml.toString());
   }
 
-  /** A message as kube-apiserver stores it. */
+  /** Wraps a message in the envelope in which kube-apiserver stores it. */
   public static ByteString protobuf(String apiVersion, String kind, ByteString message) {
     return utf8("k8s\0")
         .concat(field(1, field(1, utf8(apiVersion)).concat(field(2, utf8(kind)))))
         .concat(field(2, message));
   }
 
-  /** A field of protobuf with a length. */
+  /** Encodes a length-delimited protobuf field. */
   public static ByteString field(int number, ByteString content) {
     return UnknownFieldSet.newBuilder()
         .addField(number, UnknownFieldSet.Field.newBuilder().addLengthDelimited(content).build())

@@ -10,7 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** KubernetesTypesIT compares every kind with what Kubernetes prints. */
+/**
+ * Tests decoding and printing on a few sample objects. KubernetesTypesIT compares the output for
+ * every kind with that of Kubernetes.
+ */
 class KubernetesObjectTest {
   private static final String STATEFUL_SET =
       """
@@ -28,7 +31,7 @@ class KubernetesObjectTest {
       """;
 
   @Test
-  void objectInProtobufIsPrintedAsByKubectl() {
+  void protobufObjectIsPrintedInKubectlFormat() {
     KubernetesObject object = stored(decode(STATEFUL_SET));
 
     assertThat(object.apiVersion()).isEqualTo("apps/v1");
@@ -114,7 +117,7 @@ class KubernetesObjectTest {
     "k8s:enc:new:, new",
     "k8s:enc:, an unknown provider",
   })
-  void encryptedObjectIsNamed(String value, String provider) {
+  void encryptedObjectReportsItsProvider(String value, String provider) {
     KubernetesObject object = stored(value);
 
     assertThat(object.encryption()).isEqualTo(provider);
@@ -138,7 +141,7 @@ class KubernetesObjectTest {
         "k8s\0",
         "k8s\0garbage"
       })
-  void otherValuesAreNoObjects(String value) {
+  void nonKubernetesValuesAreNotRecognizedAsObjects(String value) {
     assertThat(KubernetesObject.of(ByteString.copyFromUtf8(value))).isNull();
   }
 
@@ -164,7 +167,7 @@ class KubernetesObjectTest {
   }
 
   @Test
-  void valuesOfSecretsAreHiddenUntilAskedFor() {
+  void secretValuesAreHiddenUnlessRequested() {
     KubernetesObject secret = stored(decode(SECRET));
 
     assertThat(secret.toYaml(true)).contains("  password: c2VjcmV0\n");
@@ -192,7 +195,7 @@ class KubernetesObjectTest {
     assertThat(secret.toYaml(true)).contains(copy);
   }
 
-  /** Its bytes would tell what the placeholders hide. */
+  /** A hex dump of the Secret would reveal the values that the placeholders hide. */
   @Test
   void damagedSecretIsNotShownAsBytes() {
     byte[] damaged = decode(SECRET).toByteArray();

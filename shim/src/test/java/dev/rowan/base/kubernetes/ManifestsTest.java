@@ -22,7 +22,7 @@ class ManifestsTest {
     "StatefulSet, Pod, '{}', '{currentRevision: old, updateRevision: new}', 1",
     "DaemonSet, Pod, '{updateStrategy: {type: OnDelete}}', '{currentNumberScheduled: 2}', 3",
   })
-  void aHeldRolloutComesBackWithWhatHoldsIt(
+  void rolloutOnHoldIsRestoredWithItsPodsOrReplicaSets(
       String kind, String dependentKind, String spec, String status, int documents) {
     String dependent =
         """
@@ -80,7 +80,7 @@ class ManifestsTest {
       """;
 
   @Test
-  void objectsComeAfterThoseThatTheyReferTo() {
+  void objectsAreOrderedAfterTheirDependencies() {
     List<String> documents =
         Stored.manifests(
             """
@@ -113,7 +113,7 @@ class ManifestsTest {
   }
 
   @Test
-  void whatAControllerMakesAgainIsLeftOut() {
+  void objectsThatAControllerRecreatesAreOmitted() {
     List<String> documents = Stored.manifests(SHOP);
 
     assertThat(documents.stream().map(ManifestsTest::kindAndName))
@@ -122,7 +122,7 @@ class ManifestsTest {
   }
 
   @Test
-  void ownersThatExistAreKept() {
+  void referenceToExistingOwnerIsKept() {
     Manifests manifests = new Manifests(true);
     List<KubernetesObject> objects = Stored.objects(SHOP);
     manifests.addExisting(objects.getFirst());
@@ -151,7 +151,7 @@ class ManifestsTest {
 
   @ParameterizedTest
   @CsvSource({"Always, 1", "OnFailure, 0", "Never, 0"})
-  void deletedPodIsKeptUnlessItRunsOnce(String restartPolicy, int kept) {
+  void deletedPodIsRestoredOnlyIfRestartPolicyIsAlways(String restartPolicy, int kept) {
     assertThat(
             Stored.manifests(
                 """
@@ -167,7 +167,7 @@ class ManifestsTest {
   }
 
   @Test
-  void claimKeepsAVolumeThatComesBackWithIt() {
+  void claimStaysBoundToVolumeThatIsAlsoRestored() {
     assertThat(Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Retain")))
         .hasSize(2)
         .last()
@@ -176,7 +176,7 @@ class ManifestsTest {
   }
 
   @Test
-  void claimLosesAVolumeWhoseDiskIsDeleted() {
+  void claimIsUnboundFromVolumeWhoseDiskWasDeleted() {
     assertThat(String.join("", Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete"))))
         .contains("a new, empty one", "its disk was deleted with it: PersistentVolume disk")
         .doesNotContain("volumeName");
@@ -201,7 +201,7 @@ class ManifestsTest {
     "apps.kruise.io/v1beta1, StatefulSet",
     "apps/v1, Deployment"
   })
-  void objectsStayUnlessAControllerOfKubernetesCreatesTheirKind(String version, String kind) {
+  void ownedObjectIsRestoredUnlessBuiltInControllerRecreatesIt(String version, String kind) {
     String objects =
         """
         {apiVersion: %1$s, kind: %2$s, metadata: {name: a, uid: owner}}
@@ -220,7 +220,7 @@ class ManifestsTest {
 
   @ParameterizedTest
   @CsvSource({"Suspended, 2", "Complete, 1"})
-  void aCronJobDoesNotRecreateAJobThatWasStillRunning(String condition, int kept) {
+  void jobOfCronJobIsRestoredOnlyIfUnfinished(String condition, int kept) {
     assertThat(
             Stored.manifests(
                 """
@@ -236,7 +236,7 @@ class ManifestsTest {
   }
 
   @Test
-  void everyObjectHasAnEntry() {
+  void everyObjectHasAReportEntry() {
     Manifests manifests = new Manifests(true);
     Stored.objects(SHOP).forEach(each -> manifests.add(each, 0));
 
@@ -252,7 +252,7 @@ class ManifestsTest {
   }
 
   @Test
-  void limitsAndPoliciesComeAfterWhatTheyCouldRefuse() {
+  void limitsAndPoliciesAreOrderedAfterObjectsTheyCouldReject() {
     List<String> documents =
         Stored.manifests(
             """
@@ -289,7 +289,7 @@ class ManifestsTest {
   }
 
   @Test
-  void hiddenSecretsSayWhyTheyAreRejected() {
+  void manifestOfHiddenSecretWarnsThatItWillBeRejected() {
     Manifests manifests = new Manifests(false);
     Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
         .forEach(each -> manifests.add(each, 0));
@@ -307,9 +307,12 @@ class ManifestsTest {
             """);
   }
 
-  /** Kubernetes makes a new token. The long annotation may hold the old one. */
+  /**
+   * Kubernetes generates a new token. The long annotation is removed because it may contain the old
+   * token.
+   */
   @Test
-  void secretWithoutValuesCanBeApplied() {
+  void tokenSecretManifestOmitsTokenAndPossibleCopies() {
     Manifests manifests = new Manifests(false);
     Stored.objects(
             """
@@ -338,7 +341,7 @@ class ManifestsTest {
   }
 
   @Test
-  void whatCannotBeDecodedIsNamed() {
+  void undecodableObjectsAreListedInComments() {
     Manifests manifests = new Manifests(true);
     Stream.of("k8s:enc:aescbc:v1:key1:a", "k8s:enc:aescbc:v1:key1:b", "k8s\0\n\t\n\2v1\22\3A\nc")
         .map(ByteString::copyFromUtf8)
@@ -371,7 +374,7 @@ class ManifestsTest {
         "{apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: FlowSchema,"
             + " metadata: {name: a, annotations: {apf.kubernetes.io/autoupdate-spec: 'true'}}}"
       })
-  void whatKubernetesMakesItselfIsLeftOut(String object) {
+  void objectsGeneratedByKubernetesAreOmitted(String object) {
     assertThat(Stored.manifests(object)).isEmpty();
   }
 
@@ -385,7 +388,10 @@ class ManifestsTest {
     assertThat(Stored.manifests(endpoints + service + "}")).hasSize(2);
   }
 
-  /** Each is a version, a kind and its spec: as they are stored, and as they can be applied. */
+  /**
+   * Each row contains the stored version, kind and spec, followed by the version and spec that can
+   * be applied.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ServerFieldsTest {
   @Test
-  void metadataIsWhatUsersSet() {
+  void manifestKeepsOnlyMetadataSetByUsers() {
     assertThat(
             manifest(
                 """
@@ -54,7 +54,9 @@ class ServerFieldsTest {
             """);
   }
 
-  /** Each begins with a kind. The other two are its other fields, before and after. */
+  /**
+   * Each row contains a kind, followed by the object's other fields before and after the removal.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -92,20 +94,23 @@ class ServerFieldsTest {
             + "| spec: {manualSelector: true, selector: {a: b}}"
             + "| spec: {manualSelector: true, selector: {a: b}}",
       })
-  void fieldsOfTheServerAreRemoved(String kind, String before, String after) {
+  void fieldsSetByTheServerAreRemoved(String kind, String before, String after) {
     assertThat(manifest(object(kind, before)))
         .isEqualTo(
             Stored.objects(object(kind, after == null ? "{}" : after)).getFirst().toYaml(true));
   }
 
-  /** Without managers, nobody knows whether a field was chosen. */
+  /**
+   * The second case has no field managers, so it is unknown whether a client set a field, and the
+   * field is kept.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
         "[{manager: helm, fieldsV1: {'f:spec': {'f:clusterIP': {}, 'f:nodeName': {}}}}]",
         "[]"
       })
-  void chosenFieldsStay(String managers) {
+  void fieldsSetByAClientAreKept(String managers) {
     String object =
         "{apiVersion: v1, kind: %s, metadata: {name: a, managedFields: %s}, spec: {%s}}";
 
@@ -125,20 +130,20 @@ class ServerFieldsTest {
         "v1 Secret | type: kubernetes.io/service-account-token | new token",
         "batch/v1 Job | {spec: {}, status: {conditions: [{type: Failed, status: \"True\"}]}} | suspended"
       })
-  void changesAreNamed(String kind, String fields, String words) {
+  void changesAreDescribedInALeadingComment(String kind, String fields, String words) {
     assertThat(Stored.manifests(object(kind, fields)).getFirst().lines().findFirst().orElseThrow())
         .startsWith("# ")
         .contains(words);
   }
 
   @Test
-  void aStatusWithoutASubresourceIsData() {
+  void statusWithoutSubresourceIsKept() {
     assertThat(manifest(object("example.com/v1 Widget", "status: {note: kept}")))
         .contains("note: kept");
   }
 
   @Test
-  void dnsOfTheClusterKeepsItsAddress() {
+  void clusterDnsServiceKeepsItsAddress() {
     String service =
         """
         apiVersion: v1
@@ -157,7 +162,7 @@ class ServerFieldsTest {
   }
 
   @Test
-  void podIsScheduledAgain() {
+  void podManifestOmitsAssignedNodeAndInjectedFields() {
     assertThat(
             manifest(
                 """

@@ -8,11 +8,11 @@ import java.util.Objects;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Objects as kube-apiserver stores them in JSON. */
+/** Test helpers that build objects as kube-apiserver stores them in JSON, and their manifests. */
 final class Stored {
   private Stored() {}
 
-  /** The objects of a YAML stream. */
+  /** Converts each document of a YAML stream to a stored object. */
   static List<KubernetesObject> objects(String yaml) {
     List<KubernetesObject> objects = new ArrayList<>();
     for (Object document : new Load(LoadSettings.builder().build()).loadAllFromString(yaml)) {
@@ -22,14 +22,14 @@ final class Stored {
     return objects;
   }
 
-  /** The manifests of the objects of a YAML stream, with the values of Secrets. */
+  /** Returns the manifests for the objects in a YAML stream, including the values of Secrets. */
   static List<String> manifests(String yaml) {
     Manifests manifests = new Manifests(true);
     objects(yaml).forEach(each -> manifests.add(each, 0));
     return documents(manifests);
   }
 
-  /** The documents and comments of a file. */
+  /** Returns the documents and comments that the manifest file would contain. */
   static List<String> documents(Manifests manifests) {
     return all(manifests).stream().map(Manifest::yaml).filter(yaml -> !yaml.isEmpty()).toList();
   }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 final class TerminationTest {
   @Test
-  void volumesAreKeptBeforeThePodThatProtectsThemIsRemoved() {
+  void commandsRetainVolumeBeforeForceDeletingPod() {
     Termination termination = new Termination();
     termination.add(
         """

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ValueChangesTest {
   @Test
-  void itemsWithTheSameNameAreComparedInTheirOrder() {
+  void itemsWithTheSameNameAreMatchedInOrder() {
     String before =
         """
         subjects:
@@ -31,9 +31,9 @@ class ValueChangesTest {
             "after " + (before.length() + 3) + " characters: old → new");
   }
 
-  /** The paths of all fields together would have 100 GB. */
+  /** Written out in full, the paths of all fields would total 100 GB. */
   @Test
-  void aLongNameAboveManyFieldsIsShortened() {
+  void longPathSharedByManyFieldsIsShortened() {
     String before = "{\"" + "k".repeat(1_000_000) + "\":" + Extremes.list("0", 100_000) + "}";
 
     assertThat(ValueChanges.between(before, before.replace('0', '1')))

@@ -17,14 +17,17 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 
 @Suite.Seeds
 class YamlPrinterTest {
-  /** What makes a difference in YAML, beside letters and digits. */
+  /** Fragments for building random strings, most of which have a special meaning in YAML. */
   private static final String[] PIECES = {
     " ", "  ", "\n", "\n\n", "\t", "\r\n", ":", ": ", " #", "#", "-", "- ", "?", "'", "\"", "\\",
     "{", "]", ",", "&", "*", "!", "|", ">", "%", "@", "~", "é", "😀", "\u0001", "\u0085", "\u2028",
     "\uFEFF", "0", "1", "true", "null", "word", "a long word that goes on ", "2026-01-02"
   };
 
-  /** Each is what kubectl prints for its own text. */
+  /**
+   * Each case is a scalar as kubectl prints it, so parsing and printing it must reproduce it
+   * exactly.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -67,14 +70,14 @@ class YamlPrinterTest {
         "\"\"",
         "\"null\""
       })
-  void textsAreQuotedAsByKubectl(String yaml) {
+  void stringsAreQuotedAsInKubectl(String yaml) {
     String text = String.valueOf(load("a: " + yaml).get("a"));
 
     assertThat(print(text)).isEqualTo("a: " + yaml + "\n");
   }
 
   @Test
-  void textsOfSeveralLinesStayReadable() {
+  void multiLineStringsArePrintedAsBlocksWherePossible() {
     assertThat(print("server {\n\tlisten 80; \n}\n"))
         .isEqualTo("a: |\n  server {\n  \tlisten 80; \n  }\n");
     assertThat(print("  a\nb")).isEqualTo("a: |2-\n    a\n  b\n");
@@ -84,7 +87,7 @@ class YamlPrinterTest {
   }
 
   @Test
-  void longTextsAreFolded() {
+  void longStringsAreFolded() {
     String words = "word ".repeat(20) + "end";
 
     assertThat(print(words))
@@ -92,7 +95,7 @@ class YamlPrinterTest {
   }
 
   @Test
-  void everyTextIsReadBackAsItWas() {
+  void randomStringsSurviveRoundTrip() {
     long seed = Seed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 2_000; i++) {
@@ -107,16 +110,16 @@ class YamlPrinterTest {
     }
   }
 
-  /** Go's library writes these escapes, which Rowan doesn't. */
+  /** Go's YAML library writes these escapes, although Rowan's printer doesn't. */
   @Test
-  void yamlOfKubeApiserverIsRead() {
+  void yamlWrittenByKubeApiserverIsParsed() {
     assertThat(MappingParser.parse("a: \"\\N\\_\\U0001F600\"\nb: [12e5678, 1e+06, '1', null]\n"))
         .isEqualTo(
             MappingParser.parse("{\"a\":\"\u0085\u00a0😀\",\"b\":[\"12e5678\",1e6,\"1\",null]}"));
   }
 
   @Test
-  void keysAreInKubectlsOrder() {
+  void keysAreSortedAsInKubectl() {
     String yaml =
         """
         $ref: 1
@@ -137,7 +140,7 @@ class YamlPrinterTest {
   }
 
   @Test
-  void longKeysAndKeysOfSeveralLinesAreReadBack() {
+  void longAndMultiLineKeysSurviveRoundTrip() {
     String json =
         """
         {"%s": {"b": 1}, "x\\ny": [[1, {"c": []}], {}], "z": [null, true, 1.50, 1e21]}
@@ -167,7 +170,7 @@ class YamlPrinterTest {
         "1.234e-05",
         "-0.25"
       })
-  void numbersAreWrittenAsByKubectl(String number) {
+  void numbersAreFormattedAsInKubectl(String number) {
     assertThat(GoText.number(number)).isEqualTo(number);
   }
 
