@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * A Rowan server in this process. It logs through SLF4J, and leaves the program's logging, signals
- * and heap alone. Safe for any thread.
+ * A Rowan server that runs inside the current process. It logs through SLF4J, and doesn't change
+ * the application's logging configuration, signal handlers or heap settings. Thread-safe.
  *
  * <pre>
  * try (var rowan = EmbeddedRowan.start("--data-dir=data", "--listen-client-urls=http://127.0.0.1:0")) {
@@ -29,13 +29,14 @@ public final class EmbeddedRowan implements AutoCloseable {
   }
 
   /**
-   * Starts a server, and returns when it serves. Like the command, it waits for an unavailable
-   * database or for a quorum's other members; an interrupt ends that wait.
+   * Starts a server, and returns once it is serving clients. Like the command, it waits for an
+   * unavailable database or for the other members of a quorum; interrupting the thread cancels that
+   * wait.
    *
-   * @param flags as for the command {@code rowan}. Port 0 picks a free port. Environment variables
-   *     don't count
-   * @throws IllegalArgumentException if a flag is wrong
-   * @throws IllegalStateException if the server cannot start. The message says why
+   * @param flags the same flags as for the {@code rowan} command. Port 0 picks a free port.
+   *     Environment variables are ignored
+   * @throws IllegalArgumentException if a flag is invalid
+   * @throws IllegalStateException if the server cannot start. The message gives the reason
    */
   public static EmbeddedRowan start(String... flags) {
     Thread thread = Thread.currentThread();
@@ -64,21 +65,23 @@ public final class EmbeddedRowan implements AutoCloseable {
     return failure instanceof RuntimeException own ? own : new IllegalStateException(failure);
   }
 
-  /** The first of {@link #clientUrls}. */
+  /** Returns the first of the {@link #clientUrls}. */
   public URI clientUrl() {
     return clientUrls.getFirst();
   }
 
-  /** The URLs at which clients are served, with the ports that were bound. */
+  /**
+   * Returns the URLs on which the server accepts clients, with the ports that were actually bound.
+   */
   public List<URI> clientUrls() {
     return clientUrls;
   }
 
   /**
-   * Stops the server and waits for its threads. Running calls get up to seven seconds. Later calls
-   * do nothing.
+   * Stops the server and waits for its threads to exit. In-flight requests get up to seven seconds
+   * to finish. Calling this method again has no effect.
    *
-   * @throws IllegalStateException if the server had stopped by itself because its store failed
+   * @throws IllegalStateException if the server had already stopped because its store failed
    */
   @Override
   public void close() {

@@ -13,9 +13,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server with its libraries. The jar rowan-embedded has them as jars in a directory of its
- * own. They get a class loader that shares only the JDK and SLF4J with the program. Renaming their
- * packages would not do: SQLite's native library knows its classes by name. Any thread.
+ * Loads the server and its dependencies. The rowan-embedded jar contains them as nested jars in a
+ * dedicated directory. They are loaded by a class loader that shares only the JDK and SLF4J with
+ * the application. Shading their packages wouldn't work, because SQLite's native library looks up
+ * its classes by name. Thread-safe.
  */
 final class Libraries {
   private static final String FOLDER = "/META-INF/rowan/";
@@ -24,7 +25,10 @@ final class Libraries {
 
   private Libraries() {}
 
-  /** All servers of a JVM share the loader. With rowan-shim, it is the program's. */
+  /**
+   * Returns the class loader that all servers in the JVM share. With the rowan-shim jar, this is
+   * the application's own class loader.
+   */
   static synchronized ClassLoader loader() throws IOException {
     if (loader == null) {
       try (InputStream list = Libraries.class.getResourceAsStream(FOLDER + "libraries.txt")) {
@@ -40,7 +44,10 @@ final class Libraries {
     return loader;
   }
 
-  /** Java reads no jar within a jar. */
+  /**
+   * Extracts the nested jars to a temporary directory, because Java can't load a jar from inside
+   * another jar.
+   */
   private static URL[] unpack(String list) throws IOException {
     Path folder = Files.createTempDirectory("rowan-libraries");
     folder.toFile().deleteOnExit();
@@ -56,7 +63,10 @@ final class Libraries {
     return jars.toArray(URL[]::new);
   }
 
-  /** The JDK, and the program's SLF4J if it has version 2. Otherwise Rowan logs nothing. */
+  /**
+   * A parent class loader that exposes the JDK, and the application's SLF4J if that is version 2.
+   * Without SLF4J 2, Rowan logs nothing.
+   */
   private static final class Shared extends ClassLoader {
     private final ClassLoader program = Libraries.class.getClassLoader();
     private final boolean logs =

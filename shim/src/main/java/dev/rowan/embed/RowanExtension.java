@@ -27,16 +27,17 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class RowanExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-  /** A flag that says where the store is. */
+  /** Matches the flags that specify the store's location. */
   private static final Pattern LOCATION = Pattern.compile("--?(endpoint|data-dir)(=.*)?");
 
   private final List<String> flags;
   private volatile @Nullable Running running;
 
   /**
-   * A server, and the class or test that it was started for.
+   * A running server, and the test class or test that it was started for.
    *
-   * @param folder temporary; it has the store unless the flags name another place
+   * @param folder a temporary directory, which contains the store unless the flags specify another
+   *     location
    */
   private record Running(EmbeddedRowan rowan, Path folder, String scope) {}
 
@@ -44,28 +45,34 @@ public final class RowanExtension
   private boolean stopped;
 
   /**
-   * Configures the server.
+   * Creates the extension.
    *
-   * @param flags as for {@link EmbeddedRowan#start}. By default, the store is in a temporary directory
-   *     and is not synced to disk
+   * @param flags the same flags as for {@link EmbeddedRowan#start}. By default, the store is in a
+   *     temporary directory and is not synced to disk
    */
   public RowanExtension(String... flags) {
     this.flags = List.of(flags);
   }
 
-  /** The URL at which clients are served. It stays the same after {@link #stop}. */
+  /**
+   * Returns the URL on which the server accepts clients. The URL stays the same after {@link
+   * #stop}.
+   */
   public URI clientUrl() {
     return running().rowan.clientUrl();
   }
 
-  /** Stops the server and keeps its store, for example to test how a client reconnects. */
+  /** Stops the server but keeps its data, for example to test how a client reconnects. */
   public synchronized void stop() {
     EmbeddedRowan rowan = running().rowan;
     stopped = true;
     rowan.close();
   }
 
-  /** Starts a stopped server on its ports again. The next test would do that too. */
+  /**
+   * Restarts a stopped server on the same ports. This also happens automatically before the next
+   * test.
+   */
   public synchronized void start() {
     Running before = running();
     if (stopped) {
@@ -117,7 +124,7 @@ public final class RowanExtension
     } else {
       all.add("--state-dir=" + folder);
     }
-    // The last value of a flag counts.
+    // The user's flags come last because the last value of a flag takes precedence.
     all.addAll(flags);
     return all;
   }

@@ -1,4 +1,4 @@
-/** Rowan in the process of a Java program. */
+/** Runs Rowan inside the process of a Java application. */
 @NullMarked
 package dev.rowan.embed;
 

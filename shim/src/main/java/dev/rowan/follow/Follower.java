@@ -53,8 +53,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the parts that keep a store equal to its source, and starts and stops them. One thread
- * does that; the store calls the methods of {@link Upstream}.
+ * Wires together, starts and stops the components that keep a mirror in sync with its source. A
+ * single thread manages this lifecycle; the store calls the methods of {@link Upstream}.
  *
  * <pre>
  * client ── write ──► Relay ──────────► source ── events ──► EventCopier ──► store
@@ -75,7 +75,10 @@ public final class Follower implements Upstream, AutoCloseable {
   private final Timing timing;
   private final CallGate leaderGate;
 
-  /** etcd's client requires a leader for renewals, which need only the source and not the copy. */
+  /**
+   * A separate gate for lease calls. etcd's client requires a leader for renewals, but they depend
+   * only on the source and not on the mirror's data.
+   */
   private final CallGate leaseGate;
 
   private final CallGate loginGate;
@@ -83,14 +86,14 @@ public final class Follower implements Upstream, AutoCloseable {
   private final TakeoverService service;
   private final Map<Loop, Loop.Step> loops = new LinkedHashMap<>();
 
-  /** The store's rows at the last batch. Used by the sequencer's thread. */
+  /** The store's mirroring meta rows as of the last batch. Accessed by the sequencer's thread. */
   private Map<ByteString, ByteString> rows;
 
   /**
-   * Lets a store follow, before it is started.
+   * Sets up a store as a mirror. Must be called before the store is started.
    *
-   * @param first made the copy, if the store was empty
-   * @throws StartException if the store isn't a copy, or the certificates can't be read
+   * @param first performed the initial copy, if the store was empty
+   * @throws StartException if the store isn't a mirror, or the certificates can't be read
    */
   public static Follower of(
       Store store,
@@ -102,7 +105,8 @@ public final class Follower implements Upstream, AutoCloseable {
       throws StartException {
     if (store.replica().rows().isEmpty()) {
       throw new StartException(
-          "--follow needs an empty store, and %s has data of its own. Name a new place, or remove --follow"
+          ("--follow needs an empty store, but %s has data of its own. Specify a new "
+              + "location, or remove --follow")
               .formatted(endpoint));
     }
     Timing timing = Timing.of(host.clock(), requestTimeout);
@@ -118,7 +122,8 @@ public final class Follower implements Upstream, AutoCloseable {
     log.atInfo()
         .addKeyValue("phase", ownership.getPhase())
         .addKeyValue("urls", source.urls(ownership).all())
-        .log("the store's ownership decides whether this server follows, and which URLs");
+        .log("the ownership recorded in the store determines whether this server follows a "
+            + "source, and at which URLs");
     return new Follower(
         store, source, first, TempFile.existing(endpoint.spoolFolder()), timing, host);
   }
@@ -164,11 +169,12 @@ public final class Follower implements Upstream, AutoCloseable {
         () -> copy.ownership().getPhaseValue(),
         "rowan_follow_phase");
     register.gauge(
-        "Revisions of the source that the copy lacks.",
+        "Number of the source's revisions that the mirror doesn't have yet.",
         lag::revisions,
         "rowan_follow_lag_revisions");
     register.gauge(
-        "Time for which the copy has been behind the source, or the source has not answered.",
+        "Time for which the mirror has lagged behind the source, or the source has not "
+            + "responded.",
         () -> lag.time().toMillis() / 1000.0,
         "rowan_follow_lag_seconds");
     register.gauge(
@@ -176,16 +182,18 @@ public final class Follower implements Upstream, AutoCloseable {
         () -> former.hasChanged() ? 1 : 0,
         "rowan_follow_source_changed");
     register.gauge(
-        "1 while the source is copied again after its compaction, else 0.",
+        "1 while the source is being copied again because it was compacted past the "
+            + "mirror, else 0.",
         () -> copy.ownership().getIncomplete() ? 1 : 0,
         "rowan_follow_recopying");
     register.counter(
-        "New copies that this instance has made after a compaction of the source.",
+        "Number of times this instance has copied the source again because it was "
+            + "compacted past the mirror.",
         recopy::finished,
         "rowan_follow_recopies_total");
   }
 
-  /** Starts the threads, after the store has started. */
+  /** Starts the background threads. The store must already be running. */
   public void start() {
     Deadlines deadlines = copy.store.threads().deadlines;
     deadlines.add(copy::rejectLate);
@@ -202,7 +210,10 @@ public final class Follower implements Upstream, AutoCloseable {
     loginGate.check();
   }
 
-  /** Adds the rejections for a source that has no leader, or that requires a login. */
+  /**
+   * Wraps a service so that it rejects calls while the source has no leader or requires
+   * authentication.
+   */
   public ServerServiceDefinition guard(ServerServiceDefinition guarded) {
     return guarded.getServiceDescriptor().getName().equals(TakeoverGrpc.SERVICE_NAME)
         ? guarded
@@ -244,7 +255,7 @@ public final class Follower implements Upstream, AutoCloseable {
     return service;
   }
 
-  /** The state for the console. Any thread. */
+  /** Returns the mirror's state for display in the console. May be called from any thread. */
   public FollowState state() {
     Ownership ownership = copy.ownership();
     return FollowState.newBuilder()
@@ -267,7 +278,7 @@ public final class Follower implements Upstream, AutoCloseable {
     if (!mayServe()) {
       read.reject(EtcdError.USER_EMPTY.exception());
     } else if (keeper.isAlarmedByOthers()) {
-      // Another store may have taken over, and the source would lack its writes.
+      // Another store may have taken over, in which case the source is missing that store's writes.
       read.reject(EtcdError.CORRUPT.exception());
     } else {
       poller.whenCurrent(read);
@@ -286,7 +297,7 @@ public final class Follower implements Upstream, AutoCloseable {
     }
   }
 
-  /** Stops before the store closes. Calls that still wait are rejected. */
+  /** Stops mirroring and rejects all pending calls. Must be called before the store is closed. */
   @Override
   public void close() {
     service.stop();

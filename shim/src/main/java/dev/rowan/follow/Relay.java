@@ -49,33 +49,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Routes clients' commands by the store's ownership. Any thread; never blocks.
+ * Routes client commands according to the store's ownership. Thread-safe and non-blocking.
  *
  * <pre>
  * OWN         this store applies the command
- * FOLLOWING   the source does, and the client is answered once the copy has the result, unless
- *             the copy is overtaken
+ * FOLLOWING   the source applies it, and the client gets the response once the mirror has the
+ *             result, unless the source has been compacted past the mirror
  * SWITCHING   the command waits, unless it renews a lease
- * FROZEN      a write waits, and so does a renewal, which the restored etcd wouldn't know of
+ * FROZEN      writes wait, and so do renewals, because the restored etcd wouldn't know of them
  * </pre>
  *
- * <p>This instance may know an old ownership. That is safe: the store rejects a command unless it
- * is the owner, and the fence makes the source reject it. Neither rejection has an effect, so the
- * command is routed again. A write that the source may have applied is never sent again.
+ * <p>This instance's view of the ownership may be stale. That is safe, because the store rejects
+ * commands when it isn't the owner, and the fence makes the source reject them after a switch. A
+ * rejected command has no effect, so it is routed again. A write that the source may have applied
+ * is never resent.
  */
 final class Relay implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Relay.class);
 
-  /** Commands that wait at most, as in the store's own queue. */
+  /** The maximum number of pending commands, the same as for the store's own queue. */
   private static final int COMMANDS_MAX = 10_000;
 
   /**
-   * A write waits this much longer for a frozen store, so that it outlasts a quick restore.
-   * kube-apiserver gives up after 34 s.
+   * The additional time that a write waits while the store is frozen, so that it survives a quick
+   * restore. kube-apiserver gives up after 34 s.
    */
   private static final Duration FROZEN_WAIT_MAX = Duration.ofSeconds(25);
 
-  /** etcd answers a physical compaction only at its end, and sets no limit for that. */
+  /**
+   * The timeout for a physical compaction. etcd responds only when the compaction has finished, and
+   * sets no time limit for it.
+   */
   private static final Duration PHYSICAL_COMPACTION_MAX = Duration.ofHours(1);
 
   private final LocalCopy copy;
@@ -89,16 +93,19 @@ final class Relay implements AutoCloseable {
   private final Set<Call<?>> unanswered = ConcurrentHashMap.newKeySet();
   private final AtomicLong bytes = new AtomicLong();
 
-  /** Commands that wait for a member, or for another ownership. Guarded by this. */
+  /**
+   * The commands that are waiting for a source member or for a change of ownership. Guarded by
+   * this.
+   */
   private List<Call<?>> held = new ArrayList<>();
 
   private volatile boolean closed;
 
   /**
-   * Makes a relay.
+   * Creates a relay.
    *
-   * @param askSource makes the poller check the member in use
-   * @param memory limits the commands that wait, and each answer
+   * @param askSource triggers the poller to check the source member that is in use
+   * @param memory limits the total size of pending commands, and the size of each response
    */
   Relay(
       LocalCopy copy,
@@ -131,19 +138,25 @@ final class Relay implements AutoCloseable {
       this.reply = reply;
     }
 
-    /** Gives the command a request's whole time from now on, unless it has waited too long. */
+    /**
+     * Resets the command's deadline to a full request timeout from now, unless it has already
+     * waited too long.
+     */
     void prolong() {
       if (!frozenUntil.hasPassed()) {
         extend(timing.requestDeadline().nanos());
       }
     }
 
-    /** Whether carrying the command out twice does no harm. */
+    /** Returns whether the command can safely be executed twice. */
     boolean isRepeatable() {
       return Command.repeatable(command) || command instanceof Command.Alarm || readsKeys();
     }
 
-    /** Whether this is a read that the source serves because the copy is overtaken. */
+    /**
+     * Returns whether this is a read that the source serves because it has been compacted past the
+     * mirror.
+     */
     boolean readsKeys() {
       return command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn);
     }
@@ -171,7 +184,7 @@ final class Relay implements AutoCloseable {
       try {
         answer.run();
       } catch (RuntimeException e) {
-        log.atDebug().setCause(e).log("a caller was gone before its answer");
+        log.atDebug().setCause(e).log("a client disconnected before its response was sent");
       }
     }
   }
@@ -187,7 +200,8 @@ final class Relay implements AutoCloseable {
       admit(command, caller, reply);
       return;
     }
-    // The store limits its own queue, and times its commands out.
+    // The store limits its own queue and enforces its own timeouts, so the relay doesn't track this
+    // command.
     copy.store
         .replica()
         .submitHere(
@@ -226,13 +240,14 @@ final class Relay implements AutoCloseable {
     }
     Ownership ownership = copy.ownership();
     Ownership.Phase phase = ownership.getPhase();
-    // A fenced source still renews leases. They would expire there after an abandoned switch.
+    // Renewals are still relayed during a switch, and a fenced source accepts them. Otherwise the
+    // leases would expire on the source if the switch were aborted.
     boolean renews = call.command instanceof Command.LeaseKeepAlive;
     boolean relays =
         phase == Ownership.Phase.FOLLOWING || (phase == Ownership.Phase.SWITCHING && renews);
     Member member = !relays ? null : renews ? source.renewing(ownership) : source.ready(ownership);
     if (relays && call.readsKeys() && keeper.isAlarmedByOthers()) {
-      // Another store may have taken over, and the source would lack its writes.
+      // Another store may have taken over, in which case the source is missing that store's writes.
       call.fail(EtcdError.CORRUPT.exception());
     } else if (member != null) {
       send(call, member, ownership);
@@ -264,7 +279,7 @@ final class Relay implements AutoCloseable {
                 }));
   }
 
-  /** Lets a command wait until the ownership changes, or for a moment. */
+  /** Holds a command until the ownership changes or the retry interval elapses. */
   private void hold(Call<?> call, Ownership seen) {
     boolean first;
     synchronized (this) {
@@ -287,7 +302,10 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** The ownership has changed. Renewals may hang at a fenced source, so they are routed too. */
+  /**
+   * Reroutes held commands after a change of ownership. In-flight renewals are rerouted too,
+   * because they may hang on a fenced source.
+   */
   void ownershipMoved() {
     release();
     if (FollowRows.owns(copy.ownership())) {
@@ -297,7 +315,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Routes the commands that wait again. */
+  /** Reroutes all held commands. */
   private void release() {
     List<Call<?>> released;
     synchronized (this) {
@@ -307,7 +325,10 @@ final class Relay implements AutoCloseable {
     released.forEach(this::route);
   }
 
-  /** Whether the source has answered a renewal in the last seconds. Any thread. */
+  /**
+   * Returns whether the source has responded to a renewal in the last few seconds. May be called
+   * from any thread.
+   */
   boolean isRenewing() {
     Deadline until = renewing;
     return until != null && !until.hasPassed();
@@ -347,7 +368,7 @@ final class Relay implements AutoCloseable {
     if (Member.is(failure, EtcdError.CORRUPT) && !keeper.isAlarmedByOthers()) {
       keeper.wake();
       hold(call, under);
-      var _ = copy.confirmed(); // reads another instance's switch
+      var _ = copy.confirmed(); // This picks up a switch made by another instance.
     } else if (lost && call.isRepeatable()) {
       hold(call, under);
     } else {
@@ -360,7 +381,8 @@ final class Relay implements AutoCloseable {
 
   private <R> void awaitCopy(Call<R> call, R response, Ownership under) {
     long revision = header(response).getRevision();
-    // A renewal has no effect on the copy, so it must not wait for one that lags.
+    // A renewal doesn't change the mirror's data, so it must not wait for a lagging mirror to catch
+    // up.
     boolean renewed = response instanceof LeaseKeepAliveResponse lease && lease.getTTL() > 0;
     var _ =
         copy.reach(under, renewed ? 0 : revision)
@@ -373,16 +395,18 @@ final class Relay implements AutoCloseable {
             .thenCompose(copied ->
                 copy.confirmed().thenAccept(now -> answer(call, response, copied, under, now)))
             .exceptionally(_ -> {
-              // The source has applied the command, so no error may say that it had no effect.
+              // The source has applied the command, so the error must not imply that the command
+              // had no effect.
               call.fail(EtcdError.TIMED_OUT.exception());
               return null;
             });
   }
 
   /**
-   * Passes the source's response on, if the store's ownership still allows that.
+   * Forwards the source's response to the client, if the store's ownership still allows it.
    *
-   * @param copied false if the copy was overtaken before it had the response's revision
+   * @param copied false if the source was compacted past the mirror before the mirror reached the
+   *     response's revision
    */
   private <R> void answer(
       Call<R> call, R response, boolean copied, Ownership under, Ownership now) {
@@ -402,7 +426,10 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Whether the store has what the source did at a revision. A forced switch doesn't prove it. */
+  /**
+   * Returns whether the source's change at the given revision is known to be preserved in this
+   * store. A forced switch gives no such guarantee.
+   */
   private static boolean isKept(long revision, Ownership under, Ownership now) {
     return now.getTakeovers() == under.getTakeovers()
         || (now.getTakeovers() == under.getTakeovers() + 1
@@ -411,10 +438,13 @@ final class Relay implements AutoCloseable {
             && revision <= now.getTakenRevision());
   }
 
-  /** Copies the effects that have no event. */
+  /**
+   * Copies the effects of a command that produce no watch event: lease grants, lease revocations
+   * and compactions.
+   */
   private CompletableFuture<Void> copyRest(Command<?> command, Object response, Ownership under) {
     if (FollowRows.isOvertaken(copy.ownership())) {
-      // The new copy would have to wait for this batch, or begin again.
+      // Committing a batch here would force the recopy to wait for it or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
     }
     if (response instanceof LeaseGrantResponse lease) {
@@ -440,13 +470,13 @@ final class Relay implements AutoCloseable {
     };
   }
 
-  /** Every response has its header in the first field. */
+  /** Returns the header of a response, which is field 1 of every response type. */
   private static ResponseHeader header(Object response) {
     Message message = (Message) response;
     return (ResponseHeader) message.getField(message.getDescriptorForType().findFieldByNumber(1));
   }
 
-  @SuppressWarnings("unchecked") // a message's builder makes the same type
+  @SuppressWarnings("unchecked") // A message's builder builds a message of the same type.
   private static <R> R withHeader(R response, ResponseHeader header) {
     Message message = (Message) response;
     return (R)
@@ -455,7 +485,10 @@ final class Relay implements AutoCloseable {
             .build();
   }
 
-  /** Passes the source's own errors on. After any other failure, the outcome is unknown. */
+  /**
+   * Converts a failure into the error for the client. The source's own errors are passed through,
+   * and any other failure becomes a timeout because the outcome is unknown.
+   */
   private static Throwable forClient(Throwable failure) {
     for (EtcdError error : EtcdError.values()) {
       if (Member.is(failure, error)) {
@@ -472,7 +505,7 @@ final class Relay implements AutoCloseable {
         : EtcdError.TIMED_OUT_CONNECTION_LOST.exception();
   }
 
-  /** Rejects expired commands, as {@link Deadlines.WaitingCalls}. */
+  /** Rejects commands whose deadline has passed. Implements {@link Deadlines.WaitingCalls}. */
   long rejectLate(long nowNanos) {
     return TimedCall.failLate(unanswered, nowNanos);
   }

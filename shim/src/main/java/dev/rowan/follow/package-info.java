@@ -1,6 +1,6 @@
 /**
- * Follows a running etcd or Rowan with equal revisions, and takes over from it. {@link
- * dev.rowan.follow.Follower} connects the parts.
+ * Mirrors a running etcd cluster or Rowan server with identical revisions, and takes over from it.
+ * {@link dev.rowan.follow.Follower} wires the components together.
  */
 @NullMarked
 package dev.rowan.follow;

@@ -44,20 +44,23 @@ final class EmbeddedRowanTest {
     return new HashSet<>(Thread.getAllStackTraces().keySet());
   }
 
-  /** Asserts that only daemon threads are left that libraries keep for the whole JVM. */
+  /**
+   * Asserts that the only new threads are daemon threads that libraries keep for the lifetime of
+   * the JVM.
+   */
   private static void assertNoThreadSince(Set<Thread> before) {
     assertThat(threads())
         .filteredOn(thread -> !before.contains(thread))
         .allMatch(Thread::isDaemon)
-        // The JDK's own, such as the one that waits for keytool. An earlier test may have started
-        // them.
+        // Ignore the JDK's internal threads, such as the one that waits for keytool. An earlier
+        // test may have started them.
         .filteredOn(thread -> !thread.getClass().getSimpleName().equals("InnocuousThread"))
         .extracting(Thread::getName)
         .allMatch(name -> name.matches("(ForkJoinPool|VirtualThread|Keep-Alive|timer\\d).*"));
   }
 
   @Test
-  void servesOnAFreePortAndKeepsItsData() throws Exception {
+  void servesOnFreePortAndKeepsDataAcrossRestart() throws Exception {
     try (var rowan = EmbeddedRowan.start(data(), ANY_PORT)) {
       assertThat(rowan.clientUrl().getPort()).isPositive();
       assertThat(put(rowan.clientUrl())).contains("\"revision\":\"2\"");
@@ -68,7 +71,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void noThreadSurvivesClose() throws Exception {
+  void closeLeavesNoThreads() throws Exception {
     Set<Thread> before = threads();
 
     try (var rowan =
@@ -81,7 +84,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void noThreadOfAQuorumsMemberSurvivesClose() throws Exception {
+  void closingQuorumMemberLeavesNoThreads() throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     Set<Thread> before = threads();
 
@@ -95,14 +98,14 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void wrongFlagIsNamed() {
+  void invalidFlagValueThrowsAndNamesTheFlag() {
     assertThatThrownBy(() -> EmbeddedRowan.start("--max-txn-ops=many"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("--max-txn-ops");
   }
 
   @Test
-  void flagOfTheProcessIsNotIgnored() {
+  void processLevelFlagIsRejected() {
     assertThatThrownBy(() -> EmbeddedRowan.start("--log-level=debug"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("--log-level", "SLF4J");
@@ -125,7 +128,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void interruptEndsTheWaitForADatabase() {
+  void interruptCancelsWaitForUnavailableDatabase() {
     Thread.currentThread().interrupt();
 
     assertThatThrownBy(() ->
@@ -137,7 +140,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void failedStoreStopsTheServerAndNotTheProcess() throws Exception {
+  void storeFailureStopsTheServerButNotTheProcess() throws Exception {
     var rowan = EmbeddedRowan.start(data(), ANY_PORT);
     put(rowan.clientUrl());
     try (Connection file =

@@ -15,7 +15,7 @@ final class RowanExtensionTest {
   @RegisterExtension final RowanExtension ofTest = new RowanExtension("--name=own");
 
   @RepeatedTest(2)
-  void staticFieldKeepsItsStoreAndInstanceFieldGetsANewOne(RepetitionInfo repetition)
+  void storeIsPerClassInStaticFieldAndPerTestInInstanceField(RepetitionInfo repetition)
       throws Exception {
     assertThat(EmbeddedRowanTest.put(OF_CLASS.clientUrl()))
         .contains("\"revision\":\"" + (1 + repetition.getCurrentRepetition()) + "\"");
@@ -23,7 +23,7 @@ final class RowanExtensionTest {
   }
 
   @Test
-  void aStoppedServerStartsOnItsPortWithItsStore() throws Exception {
+  void restartedServerKeepsItsPortAndData() throws Exception {
     URI url = ofTest.clientUrl();
     var _ = EmbeddedRowanTest.put(url);
 
@@ -36,7 +36,7 @@ final class RowanExtensionTest {
   }
 
   @Test
-  void unregisteredExtensionSaysWhatIsMissing() {
+  void unregisteredExtensionReportsMissingAnnotation() {
     assertThatThrownBy(new RowanExtension()::clientUrl).hasMessageContaining("@RegisterExtension");
   }
 }

@@ -6,22 +6,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /**
- * The faults that a history has drawn for one instance. A switch is a sequence of steps: its calls
- * to the source, and its appends of the ownership. One of them may get a fault. Any thread.
+ * The faults that a simulation run has randomly chosen for one instance. A switch is a sequence of
+ * steps: its calls to the source, and its appends of ownership changes. A fault may be injected
+ * into one of these steps. Thread-safe.
  */
 final class Faults {
-  /** What happens to a step. */
+  /** The kind of fault injected into a step. */
   enum Kind {
     NONE,
-    /** The step has no effect, and fails. */
+    /** The step fails without taking effect. */
     LOSE_REQUEST,
-    /** The step has its effect, and fails. */
+    /** The step takes effect, but reports a failure. */
     LOSE_RESPONSE,
-    /** A call fails, and reaches the source when the history delivers it. */
+    /** The call fails, but the simulation delivers it to the source later. */
     ARRIVE_LATE,
-    /** The step waits until the switch counts as abandoned. */
+    /** The step blocks until the switch is considered abandoned. */
     STALL,
-    /** Another follower fences the source before a call. */
+    /** Another mirror fences the source just before the call. */
     RIVAL,
     CRASH_BEFORE,
     CRASH_AFTER
@@ -30,40 +31,40 @@ final class Faults {
   private final AtomicInteger stepsLeft = new AtomicInteger();
   private volatile Kind planned = Kind.NONE;
 
-  /** Whether the process is dead. Nothing that it does has an effect then. */
+  /** Whether the simulated process has crashed. If so, none of its actions take effect. */
   volatile boolean crashed;
 
-  /** Whether the source is out of reach. */
+  /** Whether the source is unreachable. */
   volatile boolean cut;
 
-  /** Whether watches of the source fail, so that the copy falls behind. */
+  /** Whether watches on the source fail, so that the mirror falls behind. */
   volatile boolean watchesCut;
 
-  /** The longest delay of a response of the source's watch. */
+  /** The maximum delay of a watch response from the source. */
   volatile int eventMillisMax;
 
-  /** Stands for a slow disk or network. */
+  /** Sleeps to simulate a slow disk or network. */
   static void delay(Duration time) {
     LockSupport.parkNanos(time.toNanos());
   }
 
-  /** The same for a random time of at most so many milliseconds. */
+  /** Sleeps for a random time of up to the given number of milliseconds. */
   static void delay(RandomGenerator random, int millisMax) {
     delay(Duration.ofNanos(random.nextLong(Duration.ofMillis(millisMax).toNanos() + 1)));
   }
 
-  /** Plans a fault for the step with this number, from 1. */
+  /** Schedules a fault for the given step. Steps are numbered from 1. */
   void plan(Kind kind, int step) {
     planned = kind;
     stepsLeft.set(step);
   }
 
-  /** Counts a step, and returns its fault. */
+  /** Advances to the next step, and returns the fault to inject into it. */
   Kind step() {
     return stepsLeft.decrementAndGet() == 0 ? planned : Kind.NONE;
   }
 
-  /** Whether the planned fault has happened. */
+  /** Returns whether the scheduled fault has been injected. */
   boolean happened() {
     return stepsLeft.get() <= 0;
   }

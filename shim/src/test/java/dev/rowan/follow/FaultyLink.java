@@ -22,7 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** The way from one instance to the source. It loses, delays and cuts calls. Any thread. */
+/**
+ * A simulated network link from one instance to the source, which can drop, delay and abort calls.
+ * Thread-safe.
+ */
 final class FaultyLink {
   private final Faults faults;
   private final Runnable crash;
@@ -30,7 +33,10 @@ final class FaultyLink {
   private final SimulatedTakeover history;
   private final Set<Sent<?, ?>> open = ConcurrentHashMap.newKeySet();
 
-  /** Renewals are answered only once this many more have been sent. */
+  /**
+   * Delays renewal responses until this latch has counted down. Each renewal that is sent
+   * decrements it.
+   */
   volatile CountDownLatch renewalsAwaited = new CountDownLatch(0);
 
   FaultyLink(Faults faults, Runnable crash, Runnable stall, SimulatedTakeover history) {
@@ -40,7 +46,7 @@ final class FaultyLink {
     this.history = history;
   }
 
-  /** Ends the running calls, whose requests may have had their effect. */
+  /** Aborts all in-flight calls. Their requests may already have taken effect. */
   void breakCalls() {
     open.forEach(call -> call.cancel("cut", null));
   }
@@ -116,7 +122,10 @@ final class FaultyLink {
     public void halfClose() {}
   }
 
-  /** A cut cancels it from another thread, so its methods exclude each other. */
+  /**
+   * A call that reaches the source. Its methods are synchronized because cutting the link cancels
+   * the call from another thread.
+   */
   private final class Sent<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final Faults.Kind fault;
     private final URI member;

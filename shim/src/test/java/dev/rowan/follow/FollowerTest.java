@@ -86,14 +86,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an operator sees: whole servers in this process, and the command {@code rowan switch}. */
+/**
+ * Tests mirroring from the operator's point of view, using complete in-process servers and the
+ * {@code rowan switch} command.
+ */
 @Suite.Follow
 class FollowerTest {
   @TempDir Path folder;
   private final List<Running> started = new ArrayList<>();
   private final int sourcePort = Ports.free();
 
-  /** A server, its client, and the failure that ended it. */
+  /** A running server, a client channel to it, and a future for the failure that stops it. */
   private record Running(
       Server server, ManagedChannel channel, CompletableFuture<Throwable> failure) {
     String url() {
@@ -183,7 +186,9 @@ class FollowerTest {
     return text;
   }
 
-  /** The number by which a version decides whether it may open the file. */
+  /**
+   * Returns the file's format number, which determines which versions of Rowan may open the file.
+   */
   private int format() throws SQLException {
     return query("PRAGMA user_version");
   }
@@ -203,7 +208,7 @@ class FollowerTest {
   }
 
   @Test
-  void aFollowerHasItsOwnIdsAndAnotherFormatUntilTheSwitch() throws Exception {
+  void mirrorUsesItsOwnIdsAndHasADistinctFileFormatUntilSwitch() throws Exception {
     Running source = source();
     source.put("a", "1");
     Running follower = follower("--history-retention=1h");
@@ -228,7 +233,7 @@ class FollowerTest {
   }
 
   @Test
-  void aStandbyKeepsItsHistoryAndItsBackupWithoutItsSource() throws Exception {
+  void mirrorHistoryAndBackupRemainUsableAfterSourceStops() throws Exception {
     Running source = source();
     String archive = Files.createDirectory(folder.resolve("archive")).toUri().toString();
     Running follower = follower("--history-retention=1h", "--backup-url=" + archive);
@@ -253,7 +258,7 @@ class FollowerTest {
   }
 
   @Test
-  void onlyAServerWithTheFlagOpensAFollower() throws Exception {
+  void openingMirrorWithoutFollowFlagFails() throws Exception {
     source().put("a", "1");
     follower().stop();
 
@@ -268,7 +273,7 @@ class FollowerTest {
   }
 
   @Test
-  void aStoreWithDataOfItsOwnNeverFollows() throws Exception {
+  void followingWithNonEmptyStoreIsRefused() throws Exception {
     source();
     Running own = start("follower", 0);
     own.put("mine", "1");
@@ -280,7 +285,7 @@ class FollowerTest {
   }
 
   @Test
-  void aSourceWithAnAlarmOrTooMuchDataIsRefused() throws Exception {
+  void sourceWithAlarmOrDataAboveQuotaIsRefused() throws Exception {
     Running source = source();
     source.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 7);
 
@@ -293,7 +298,7 @@ class FollowerTest {
   }
 
   @Test
-  void prefixBeyondItsLimitIsNotReportedAsRefusedBeforeTheSwitch() throws Exception {
+  void mirrorDoesNotReportOverQuotaPrefixAsRefused() throws Exception {
     var _ = source();
     Running follower = follower("--quota-policy=fair", "--quota-limits=/t/=1KiB");
 
@@ -322,7 +327,7 @@ class FollowerTest {
   }
 
   @Test
-  void usersMustStayAsTheyWereCopied() throws Exception {
+  void mirrorRejectsRoleChangesAndRefusesSwitchIfSourceRolesChanged() throws Exception {
     Running source = source();
     Running follower = follower();
     var role = AuthRoleAddRequest.newBuilder().setName("new").build();
@@ -335,7 +340,7 @@ class FollowerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aSwitchWaitsForTheLastDirectClient(boolean direct) throws Exception {
+  void switchIsRefusedWhileAClientWritesDirectlyToSource(boolean direct) throws Exception {
     Running source = source();
     Running follower = follower();
     var stop = new AtomicBoolean();
@@ -356,7 +361,7 @@ class FollowerTest {
   }
 
   @Test
-  void ofTwoFollowersOnlyOneTakesOver() throws Exception {
+  void onlyOneOfTwoMirrorsCanTakeOver() throws Exception {
     Running source = source();
     Running first = follower();
     Running second = start("second", 0, "--follow=" + source.url());
@@ -369,7 +374,7 @@ class FollowerTest {
   }
 
   @Test
-  void aFollowerIsNoSource() throws Exception {
+  void mirrorCannotBeUsedAsSource() throws Exception {
     source();
     String url = follower().url();
 
@@ -378,7 +383,7 @@ class FollowerTest {
   }
 
   @Test
-  void aSourceThatRejectsTheFollowerIsNotGone() throws Exception {
+  void forcedSwitchIsRefusedIfSourceRespondsWithAuthError() throws Exception {
     Running source = source();
     Running follower = follower();
 
@@ -389,7 +394,7 @@ class FollowerTest {
   }
 
   @Test
-  void forceNeedsASourceThatIsGoneAndSaysWhatMayBeMissing() throws Exception {
+  void forcedSwitchRequiresStoppedSourceAndReportsPossibleDataLoss() throws Exception {
     Running source = source();
     Running follower = follower();
     follower.put("a", "1");
@@ -411,7 +416,7 @@ class FollowerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"continue", "stop"})
-  void fileFromBeforeTheSwitchReusesNoRevision(String onLostWrites) throws Exception {
+  void restoringFileFromBeforeSwitchDoesNotReuseRevisions(String onLostWrites) throws Exception {
     String flag = "--on-lost-writes=" + onLostWrites;
     Running source = source();
     follower().stop();
@@ -437,7 +442,7 @@ class FollowerTest {
   }
 
   @Test
-  void olderFileOfAFollowerKeepsTheRevisionsOfItsSource() throws Exception {
+  void mirrorRestoredFromOlderFileKeepsSourceRevisions() throws Exception {
     source();
     follower().stop();
     Path file = folder.resolve("follower/rowan.db");
@@ -471,7 +476,10 @@ class FollowerTest {
     }
   }
 
-  /** Opens a watch that requires a leader, and returns the failure that ends it. */
+  /**
+   * Opens a watch that requires a leader, and returns a future for the error that terminates the
+   * watch.
+   */
   private static CompletableFuture<Throwable> watchRequiringLeader(Running server) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -489,7 +497,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceThatWasCompactedPastTheCopyIsCopiedAgainAndTheHistoryMarksTheGap() throws Exception {
+  void sourceCompactedPastMirrorIsRecopiedAndHistoryShowsGap() throws Exception {
     String archive = "--backup-url=" + Files.createDirectory(folder.resolve("archive")).toUri();
     Running source = source();
     Running before = follower("--history-retention=1h", archive);
@@ -525,7 +533,10 @@ class FollowerTest {
     assertThat(follower.failure).isNotDone();
   }
 
-  /** No snapshot reaches the revision, so the new copy never ends. */
+  /**
+   * Marks the source as compacted past the mirror. No snapshot reaches the given revision, so the
+   * recopy never finishes.
+   */
   private void markAsOvertaken(long compactRevision) throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
@@ -536,7 +547,10 @@ class FollowerTest {
     }
   }
 
-  /** Leaves the store as the version without fingerprints did after a switch. */
+  /**
+   * Deletes the source's fingerprint, to imitate a switch made by a version of Rowan that didn't
+   * store one.
+   */
   private void deleteFingerprint() throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
@@ -560,7 +574,7 @@ class FollowerTest {
   }
 
   @Test
-  void watchWithoutARevisionDuringANewCopyBeginsAfterTheAcknowledgedWrites() throws Exception {
+  void watchCreatedDuringRecopyStartsAfterAcknowledgedWrites() throws Exception {
     Running source = source();
     follower().stop();
     markAsOvertaken(100);
@@ -580,12 +594,12 @@ class FollowerTest {
   }
 
   @Test
-  void followerWhoseNewCopyFailsHasNoLeaderButStillRelays() throws Exception {
+  void mirrorWithFailingRecopyReportsNoLeaderButStillRelays() throws Exception {
     Running source = source();
     follower().stop();
     source.put("a", "1");
     compact(source, source.put("a", "2"));
-    // The source can't write a snapshot without its directory.
+    // Moving the source's directory prevents it from writing a snapshot.
     Files.move(folder.resolve("source"), folder.resolve("moved"));
 
     Running follower = follower();
@@ -612,7 +626,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceServesDuringANewCopyAndForceThenNeedsASecondFlag() throws Exception {
+  void duringRecopySourceServesReadsAndForceRequiresAcceptIncomplete() throws Exception {
     Running source = source();
     source.put("copied", "1");
     follower().stop();
@@ -649,18 +663,19 @@ class FollowerTest {
   }
 
   @Test
-  void restoredSourceThatWasCompactedPastTheCopyIsNotMergedWithIt() throws Exception {
+  void restoredSourceCompactedPastMirrorIsNotRecopied() throws Exception {
     Running first = source();
     first.put("a", "old");
     loseAWriteAtTheSource(first);
-    // Its record shows the loss, so it skips revisions and compacts.
+    // The source detects the lost write from its record of served revisions, so it skips revisions
+    // and compacts.
     source();
 
     assertThat(follower().failure.join()).hasMessageContaining("restored from a backup");
   }
 
   @Test
-  void sourceThatWentBackwardsIsNotCopiedAfterACompactionHasHiddenThat() throws Exception {
+  void rolledBackSourceIsStillRejectedAfterCompactionHidesRollback() throws Exception {
     loseAWriteAtTheSource(source());
     Files.delete(folder.resolve("source/rowan.db-served"));
     Running restored = source();
@@ -674,7 +689,7 @@ class FollowerTest {
   }
 
   @Test
-  void formerSourceThatRequiresALoginIsReported() throws Exception {
+  void enablingAuthOnFormerSourceIsReportedAsChange() throws Exception {
     Running source = source();
     Running follower = follower();
     run(0, follower, "--observe=0s");
@@ -696,7 +711,8 @@ class FollowerTest {
     run(0, owner, "--observe=0s");
     owner.stop();
     source.stop();
-    // Like an etcd cluster that is rebuilt with the same flags, it has the same cluster ID.
+    // The rebuilt source has the same cluster ID, like an etcd cluster that is rebuilt with the
+    // same flags.
     Files.move(empty, file, StandardCopyOption.REPLACE_EXISTING);
     Files.delete(folder.resolve("source/rowan.db-served"));
     Running rebuilt = source();
@@ -715,7 +731,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceThatAnEarlierVersionFencedIsFencedAgain() throws Exception {
+  void sourceFencedByEarlierVersionIsFencedAgainWhenDisarmed() throws Exception {
     Running source = source();
     Running owner = follower();
     run(0, owner, "--observe=0s");
@@ -733,7 +749,7 @@ class FollowerTest {
   }
 
   @Test
-  void switchDeletesTheFingerprintOfAnAbandonedOne() throws Exception {
+  void switchDeletesFingerprintLeftByAbandonedSwitch() throws Exception {
     source();
     follower().stop();
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
@@ -746,7 +762,7 @@ class FollowerTest {
   }
 
   @Test
-  void restoredSourceWithAnEqualRevisionGetsNoReadServedFromTheCopy() throws Exception {
+  void mirrorServesNoReadsIfSourceDivergedAtSameRevision() throws Exception {
     loseAWriteAtTheSource(source());
     Files.delete(folder.resolve("source/rowan.db-served"));
     source().put("a", "other");
@@ -762,7 +778,7 @@ class FollowerTest {
   }
 
   @Test
-  void forceNeedsASecondFlagIfAnotherClusterAnswersAtAConfiguredUrl() throws Exception {
+  void forceRequiresAssumeStoppedIfAnotherClusterIsAtSourceUrl() throws Exception {
     String dead = "http://127.0.0.1:" + Ports.free();
     Running source = start("source", sourcePort, "--advertise-client-urls=" + dead);
     Running follower = follower();
@@ -775,7 +791,10 @@ class FollowerTest {
         .contains("this store is a copy of cluster", "--assume-stopped");
   }
 
-  /** Puts back the source's present file after the follower has acknowledged a write. */
+  /**
+   * Restores the source's file to its current state after the mirror has acknowledged another
+   * write, so that the source loses that write.
+   */
   private void loseAWriteAtTheSource(Running present) throws Exception {
     present.stop();
     Path file = folder.resolve("source/rowan.db");
@@ -789,7 +808,7 @@ class FollowerTest {
   }
 
   @Test
-  void followerWithoutItsSourceHasNoLeaderUntilTheSourceReturns() throws Exception {
+  void mirrorReportsNoLeaderWhileSourceIsUnavailable() throws Exception {
     Running source = source();
     Running follower = follower();
     var ended = watchRequiringLeader(follower);
@@ -805,7 +824,7 @@ class FollowerTest {
   }
 
   @Test
-  void alarmOfTheSourceShowsInTheFollowersHealth() throws Exception {
+  void sourceAlarmAppearsInMirrorHealthCheck() throws Exception {
     Running source = source();
     Running follower = follower();
 
@@ -818,7 +837,7 @@ class FollowerTest {
   }
 
   @Test
-  void copyIsNotServedOnceTheSourceAuthenticatesEvenAfterARestart() throws Exception {
+  void mirrorStopsServingOnceSourceEnablesAuthEvenAfterRestart() throws Exception {
     Running source = source();
     Running follower = follower();
     follower.put("secret", "1");
@@ -837,7 +856,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceWithHigherLimitsIsFollowedButLargerRequestsPreventTheSwitch() throws Exception {
+  void sourceWithHigherRequestSizeLimitIsMirroredButBlocksSwitch() throws Exception {
     start("source", sourcePort, "--max-request-bytes=5000000", "--max-txn-ops=500");
     Running follower = follower();
 
@@ -854,7 +873,7 @@ class FollowerTest {
     "delete, true, did not come through Rowan",
     "delete, false, puts came through Rowan"
   })
-  void checkFindsClientsThatOnlyRenewOrDeleteAtTheSource(
+  void checkDetectsDirectLeaseRenewalsAndDeletesOnSource(
       String action, boolean direct, String message) throws Exception {
     Running source = source();
     Running follower = follower();
@@ -891,7 +910,7 @@ class FollowerTest {
   }
 
   @Test
-  void forceDoesNotTakeASilentMemberForAStoppedOne() throws Exception {
+  void forcedSwitchDoesNotAssumeUnresponsiveMemberIsStopped() throws Exception {
     Running source = source();
     Running follower = follower();
     source.stop();
@@ -903,16 +922,20 @@ class FollowerTest {
     }
   }
 
-  /** The source is put back to an old copy of its file, and then gets this many other writes. */
+  /**
+   * The source is restored from an old copy of its file, and then receives the given number of
+   * different writes.
+   */
   @ParameterizedTest
   @CsvSource({
     "0, went backwards",
     "1, continue the copy|different keys",
     "3, continue the copy|different keys"
   })
-  void aRestoredSourceEndsTheServer(int writes, String reason) throws Exception {
+  void mirrorStopsIfSourceIsRestoredFromOldFile(int writes, String reason) throws Exception {
     loseAWriteAtTheSource(source());
-    // An etcd has no record from which it could notice the restore.
+    // Delete the record of served revisions to imitate etcd, which has no such record and can't
+    // detect the restore.
     Files.delete(folder.resolve("source/rowan.db-served"));
     Running restored = source();
     IntStream.range(0, writes).forEach(_ -> restored.put("a", "other"));
@@ -921,7 +944,7 @@ class FollowerTest {
   }
 
   @Test
-  void anotherClusterAtTheSameUrlEndsTheServer() throws Exception {
+  void mirrorStopsIfAnotherClusterAppearsAtSourceUrl() throws Exception {
     Running source = source();
     Running follower = follower();
     source.stop();
@@ -933,7 +956,7 @@ class FollowerTest {
   }
 
   @Test
-  void aFrozenStoreFollowsOnlyAnEqualOneAndForceEndsTheFreeze() throws Exception {
+  void frozenStoreRefusesMismatchedSourceAndForceUnfreezesIt() throws Exception {
     Running source = source();
     Running follower = follower();
     assertThat(run(1, follower, "--freeze")).contains("Point the clients at the source");
@@ -957,7 +980,7 @@ class FollowerTest {
   }
 
   @Test
-  void aLeaseThatIsRenewedAtTheSourceGetsItsWholeTimeAtTheSwitch() throws Exception {
+  void leaseGetsItsFullTtlAtSwitch() throws Exception {
     Running source = source();
     Running follower = follower();
     var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build();
@@ -991,7 +1014,7 @@ class FollowerTest {
         "switch --observe=30 | a duration",
         "switch --follow=etcd | a list of URLs"
       })
-  void wrongFlagsAreNamed(String arguments, String message) {
+  void invalidFlagsAreRejectedWithExplanation(String arguments, String message) {
     assertThatThrownBy(() -> CommandLine.parse(List.of(arguments.split(" ", -1)), Map.of(), false))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining(message);

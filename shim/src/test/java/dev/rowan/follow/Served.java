@@ -35,9 +35,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A store whose services are reached within the process. */
+/** A store whose gRPC services are served over an in-process transport. */
 final class Served implements AutoCloseable {
-  /** Small requests make the source send fragments. A lease may be as short as a second. */
+  /**
+   * The request size limit, which is small so that the source sends fragmented watch responses. The
+   * configuration also allows leases as short as one second.
+   */
   private static final int REQUEST_BYTES_MAX = 1024;
 
   static final StoreConfig CONFIG =
@@ -57,7 +60,7 @@ final class Served implements AutoCloseable {
   final Store store;
   final ManagedChannel client;
 
-  /** The client URL of each member that this store lists. All of them lead to it. */
+  /** The client URLs of the members that this store reports. All of them connect to this store. */
   volatile List<URI> members = List.of();
 
   private final String name = InProcessServerBuilder.generateName();
@@ -67,14 +70,14 @@ final class Served implements AutoCloseable {
     return Store.load(log, CONFIG, host, new InstanceCluster("default", "", List::of));
   }
 
-  /** Starts a store that owns the file of an endpoint. */
+  /** Starts and serves a regular, writable store on the given endpoint. */
   static Served owner(Endpoint endpoint, Host host) throws LogException, IOException {
     Store store = load(endpoint.open(true), host);
     store.start();
     return new Served(store, endpoint.spoolFolder(), TakeoverService.absent());
   }
 
-  /** Serves a store that is started. */
+  /** Serves a store that has already been started. */
   Served(Store store, Path folder, BindableService takeover) throws IOException {
     this.store = store;
     server =
@@ -105,7 +108,7 @@ final class Served implements AutoCloseable {
     return InProcessChannelBuilder.forName(name).intercept(interceptors).build();
   }
 
-  /** Ends all calls, and answers no more. */
+  /** Aborts all calls and stops responding. */
   void disappear() {
     server.shutdownNow();
   }

@@ -19,9 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Writes, reads and uses leases at random servers, one call at a time, and notes the answers. */
+/**
+ * A client that sends writes, reads and lease requests to random servers, one call at a time, and
+ * records the responses.
+ */
 final class SimulatedClient implements Runnable {
-  /** The time to live of leases that expire during a history, and of the others. */
+  /** The TTLs of leases that expire during a simulation run, and of leases that outlive it. */
   static final long SHORT_TTL_SECONDS = 1;
 
   private static final long LONG_TTL_SECONDS = 3600;
@@ -105,7 +108,10 @@ final class SimulatedClient implements Runnable {
     promises.acknowledged(new TakeoverPromises.Ack(header.getRevision(), value, direct));
   }
 
-  /** A fenced source serves stale reads, so only the follower's count. */
+  /**
+   * Reads a key, and checks that the result isn't stale. Only reads through the mirror are checked,
+   * because a fenced source serves stale reads.
+   */
   private void read(KVGrpc.KVBlockingStub kv, boolean direct) {
     long newest = promises.newest.get();
     long newestOfFollower = promises.newestOfFollower.get();

@@ -9,14 +9,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The clock of all servers in one history. It stands still during the history's steps, so only a
- * drawn fault makes a switch time out or a lease expire there, however busy the machine is. It runs
- * while the history waits for a result. Any thread.
+ * The clock shared by all servers in one simulation run. It is paused during the run's steps, so
+ * that only an injected fault can make a switch time out or a lease expire during a step, however
+ * busy the machine is. It advances while the run waits for a result. Thread-safe.
  */
 final class SimulatedClock implements Clock, AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(5);
 
-  /** A step that takes this many ticks is waiting for a timeout, so the clock runs again. */
+  /**
+   * The clock resumes after a step has taken this many ticks, because such a step must be waiting
+   * for a timeout.
+   */
   private static final int HELD_TICKS_MAX = 2_000;
 
   private final AtomicLong nanos = new AtomicLong();
@@ -44,7 +47,7 @@ final class SimulatedClock implements Clock, AutoCloseable {
     nanos.addAndGet(time.toNanos());
   }
 
-  /** Lets time pass during a wait. */
+  /** Runs a blocking action, and lets the clock advance in the meantime. */
   void runDuring(Runnable wait) {
     waits.incrementAndGet();
     try {

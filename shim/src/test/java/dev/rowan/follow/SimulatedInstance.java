@@ -24,8 +24,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One start of a follower over a database that outlives it. After a crash, neither its appends nor
- * its calls nor its answers leave it.
+ * A simulated mirror process, running on a database that outlives it. After a crash, none of its
+ * appends, calls or responses reach the rest of the simulation.
  */
 final class SimulatedInstance implements AutoCloseable {
   final Faults faults = new Faults();
@@ -37,7 +37,7 @@ final class SimulatedInstance implements AutoCloseable {
   /**
    * Starts an instance.
    *
-   * @param first hands its watch to the first instance that starts
+   * @param first the initial copy, which hands its watch over to the first instance that starts
    */
   SimulatedInstance(SimulatedTakeover history, FirstCopy first) throws LogException, IOException {
     this.history = history;
@@ -105,7 +105,10 @@ final class SimulatedInstance implements AutoCloseable {
     }
   }
 
-  /** Other instances use the file's only writer too, so the transaction is made at the end. */
+  /**
+   * Buffers a bulk load and runs its transaction only at the end, because the other instances share
+   * the file's single write connection.
+   */
   private final class BufferedFilling implements Filling {
     private final Head base;
     private final List<LogRow> rows = new ArrayList<>();

@@ -52,7 +52,10 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** What operators, their maintenance jobs and forgotten clients do to the source of one history. */
+/**
+ * Simulates the actions of operators, maintenance jobs and forgotten clients against the source of
+ * one simulation run.
+ */
 final class SimulatedOperator {
   private static final int BULK_KEYS = 300;
   private static final int LEASES = 200;
@@ -61,13 +64,16 @@ final class SimulatedOperator {
   private final SimulatedTakeover history;
   private final Set<String> seen;
 
-  /** The events of the sources, by revision. */
+  /** The events recorded from all sources, keyed by revision. */
   private final NavigableMap<Long, List<Event>> recorded = new ConcurrentSkipListMap<>();
 
   private volatile long compactRevision;
   private int nextMember = 3;
 
-  /** The source's revision when a lifted fence was raised again, by the fence. */
+  /**
+   * For each fence that was disarmed and raised again, the source's revision when it was raised
+   * again.
+   */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
   SimulatedOperator(SimulatedTakeover history, Set<String> seen) {
@@ -75,7 +81,7 @@ final class SimulatedOperator {
     this.seen = seen;
   }
 
-  /** Records all later events of a source. */
+  /** Starts recording all future events of a source. */
   void record(Served source) {
     var create =
         WatchCreateRequest.newBuilder()
@@ -95,13 +101,17 @@ final class SimulatedOperator {
         .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
   }
 
-  /** The revision of the last compaction that didn't wait for the follower; 0 if there was none. */
+  /**
+   * Returns the revision of the last compaction that didn't wait for the mirror, or 0 if there was
+   * none.
+   */
   long compactRevision() {
     return compactRevision;
   }
 
   /**
-   * The events between two revisions, both excluded; null unless such a compaction removed them.
+   * Returns the events strictly between two revisions, or null unless they were removed by a
+   * compaction that didn't wait for the mirror.
    */
   @Nullable List<Event> compactedEvents(long after, long compacted) {
     return compacted <= after || compacted > compactRevision
@@ -111,7 +121,10 @@ final class SimulatedOperator {
             .toList();
   }
 
-  /** The revision at which a fenced source must stay. While it is disarmed, its leases expire. */
+  /**
+   * Returns the revision at which a fenced source must remain. This can be later than the takeover
+   * revision, because leases expire on the source while its fence is disarmed.
+   */
   long fencedRevision(Ownership owner) {
     return refenced.getOrDefault(owner.getFence(), owner.getTakenRevision());
   }
@@ -129,7 +142,10 @@ final class SimulatedOperator {
     }
   }
 
-  /** The usual cure for a full etcd, while the follower's watches are interrupted. */
+  /**
+   * Deletes many keys and compacts, which is the usual remedy for a full etcd, while the mirror's
+   * watches are interrupted.
+   */
   private void deleteAndCompact(SplittableRandom random) throws Exception {
     var kv = KVGrpc.newBlockingStub(history.source().client);
     try {
@@ -178,7 +194,7 @@ final class SimulatedOperator {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** Replaces the oldest member, once the follower knows the others. */
+  /** Replaces the source's oldest member, once the mirror has learned about the other members. */
   private void replaceMember() {
     Served source = history.source();
     List<URI> before = source.members;
@@ -187,7 +203,7 @@ final class SimulatedOperator {
         () -> history.instances().stream().allMatch(each -> knows(each, before.get(1))));
     URI removed = before.getFirst();
     URI added = SimulatedTakeover.url(removed.getPort() - 1, nextMember++);
-    // Writes on their way would fail, as they do when a member of etcd stops.
+    // In-flight writes may fail, as they do when an etcd member stops.
     history.promises.mayFail = true;
     source.members = List.of(before.get(1), before.get(2), added);
     history.instances().forEach(instance -> instance.link.breakCallsTo(removed));
@@ -199,7 +215,10 @@ final class SimulatedOperator {
         .anyMatch(each -> each.getClientUrlsList().contains(member.toString()));
   }
 
-  /** No renewal is answered before half of them have reached the source, as over a long link. */
+  /**
+   * Renews many leases. As on a high-latency link, no response arrives until half of the renewals
+   * have reached the source.
+   */
   private void renewManyLeases(SplittableRandom random) throws InterruptedException {
     SimulatedInstance instance = history.anyInstance(random);
     List<Long> ids = LongStream.rangeClosed(1, LEASES).boxed().toList();
@@ -209,7 +228,7 @@ final class SimulatedOperator {
         var _ = direct.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(3600).build());
       }
     } catch (StatusRuntimeException e) {
-      return; // they exist, or a late fence is up
+      return; // The leases already exist, or a delayed fence request has arrived.
     }
     var awaited = new CountDownLatch(LEASES / 2);
     instance.link.renewalsAwaited = awaited;
@@ -228,7 +247,10 @@ final class SimulatedOperator {
     seen.add("many renewals");
   }
 
-  /** Forces a switch while the source runs. Its members answer, or are only out of reach. */
+  /**
+   * Checks that a forced switch is refused while the source is running, whether its members respond
+   * or are merely unreachable.
+   */
   private void forceByMistake(SplittableRandom random) {
     SimulatedInstance instance = history.anyInstance(random);
     boolean cut = !history.calm && random.nextBoolean();
@@ -241,7 +263,9 @@ final class SimulatedOperator {
     seen.add("mistaken force");
   }
 
-  /** A maintenance job disarms all alarms, at a moment when no client writes to the source. */
+  /**
+   * Simulates a maintenance job that disarms all alarms while no client is writing to the source.
+   */
   private void disarmAlarms() {
     Served source = history.source();
     history.checkOneWriter();
@@ -260,7 +284,8 @@ final class SimulatedOperator {
           "the fence",
           () -> source.store.alarms().stream().anyMatch(alarm -> alarm.getMemberID() == fence));
       var _ =
-          source.store.submit(new Command.ListLeases()).join(); // the alarm's batch is published
+          // This waits until the alarm's batch is published.
+          source.store.submit(new Command.ListLeases()).join();
       refenced.put(fence, source.store.view().revision());
     } finally {
       history.directCalls.writeLock().unlock();
@@ -269,8 +294,9 @@ final class SimulatedOperator {
   }
 
   /**
-   * Keeps a lease of each store's client alive across a switch, for longer than its time to live.
-   * Neither may expire at the new owner, or another client would get its lock.
+   * Keeps two leases alive across a switch for longer than their TTL, one through the source and
+   * one through the mirror. Neither may expire on the new owner, or another client could acquire
+   * the lock that it protects.
    */
   void holdLocksAcross(SimulatedInstance instance, Callable<Boolean> switchOver) throws Exception {
     Served source = history.source();

@@ -75,18 +75,19 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
- * One history: a source, one or two instances of a follower, and clients at all of them. The seed
- * draws the requests, the faults and the time that passes, but not the order of the threads.
+ * One simulation run, with a source, one or two instances of a mirror, and clients that use all of
+ * them. The seed determines the requests, the faults and the elapsed time, but not the thread
+ * scheduling.
  */
 final class SimulatedTakeover implements AutoCloseable {
   static final Duration AWAIT_MAX = Duration.ofMinutes(1);
   private static final int CLIENTS = 3;
   private static final int ROUNDS = 10;
 
-  /** The time that passes before a round at most. */
+  /** The maximum simulated time that passes before each round. */
   private static final int ROUND_MILLIS_MAX = 500;
 
-  /** More steps than a switch with a few leases has. */
+  /** An upper bound on the number of steps in a switch with a few leases. */
   private static final int STEPS_MAX = 23;
 
   final TakeoverPromises promises = new TakeoverPromises();
@@ -97,13 +98,13 @@ final class SimulatedTakeover implements AutoCloseable {
   final boolean shared;
   final Timing timing;
 
-  /** Draws delays, for any thread. */
+  /** The source of random delays, shared by all threads. */
   final Random latency;
 
-  /** Whether the history has no faults. No request to the follower may fail then. */
+  /** Whether this run injects no faults. If so, no request to the mirror may fail. */
   final boolean calm;
 
-  /** Whether the source will be lost for good, and whether it is. */
+  /** Whether this run is going to lose the source permanently. */
   final boolean losesSource;
 
   /** Clients hold the read lock during a call to the source. */
@@ -112,14 +113,19 @@ final class SimulatedTakeover implements AutoCloseable {
   volatile boolean sourceLost;
   volatile boolean ended;
 
-  /** The choices of the current round. How many it takes doesn't change those of the next one. */
+  /**
+   * The random generator for the current round. Each round has its own, so that the number of
+   * values that it consumes doesn't affect the next round.
+   */
   private SplittableRandom random;
 
   private final Set<String> seen;
   private final FirstCopy first;
   private final SimulatedOperator operator;
 
-  /** The delay of each message from the source, and the bytes that its link carries a second. */
+  /**
+   * The latency of each message from the source, and the bandwidth of its link in bytes per second.
+   */
   private final Duration messageDelay;
 
   private final long bytesPerSecond;
@@ -127,21 +133,24 @@ final class SimulatedTakeover implements AutoCloseable {
   private final List<SimulatedInstance> instances = new CopyOnWriteArrayList<>();
   private final List<Thread> clients = new ArrayList<>();
 
-  /** The newest revision that each instance's watcher has got. */
+  /** The latest revision that each instance's watcher has received. */
   private final AtomicLongArray watched;
 
-  /** The ownership in the database. */
+  /** The ownership as currently stored in the database. */
   private volatile Ownership ownership = Ownership.newBuilder().setPhase(Phase.FOLLOWING).build();
 
-  /** Whether another follower has found its own fence alone at the source, and so takes over. */
+  /**
+   * Whether a competing mirror has found that its fence is the only one on the source, and
+   * therefore takes over.
+   */
   private volatile boolean rivalOwns;
 
   private long forcedAt = Long.MAX_VALUE;
 
   /**
-   * Copies a source that has some keys.
+   * Creates a source with a few keys, and a mirror of it.
    *
-   * @param seen receives what has happened, for a check of the coverage
+   * @param seen collects the kinds of events that occurred, so that the test can check its coverage
    */
   SimulatedTakeover(long seed, Path folder, Set<String> seen) throws Exception {
     this.random = new SplittableRandom(seed);
@@ -180,7 +189,9 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  /** Starts a source of three members, of which the follower is given only the first. */
+  /**
+   * Starts a source with three members. The mirror is configured with only the first member's URL.
+   */
   private void addSource(Endpoint endpoint) throws LogException, IOException {
     Served source = Served.owner(endpoint, SmallStore.host().withClock(clock));
     int number = sources.size();
@@ -223,7 +234,10 @@ final class SimulatedTakeover implements AutoCloseable {
         sources.get(url.getPort() - 1).connect(link));
   }
 
-  /** The source that direct clients use. They move to a new one only once it is followed. */
+  /**
+   * Returns the source that direct clients use. They move to a new source only after the mirror
+   * follows it.
+   */
   Served source() {
     return sources.get(
         ownership.getUrlsCount() == 0 ? 0 : URI.create(ownership.getUrls(0)).getPort() - 1);
@@ -234,7 +248,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Appends an instance's batch. A takeover must find the source fenced, and have all its writes.
+   * Appends an instance's batch. If the batch completes a takeover, checks that the source is
+   * fenced and that the mirror has all of its writes.
    */
   void append(Batch batch) throws LogException {
     boolean known = database.head().token() == batch.token();
@@ -266,7 +281,10 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  /** Instances learn of appends late at times, as over a real database. */
+  /**
+   * Waits for an append. Instances sometimes learn of appends late, as they would with a real
+   * database.
+   */
   long awaitAppend(Duration atMost) throws InterruptedException, LogException {
     synchronized (database) {
       TimeUnit.NANOSECONDS.timedWait(database, atMost.toNanos());
@@ -309,7 +327,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Continues a watch at the compact revision. The source's events stand in for the missed ones.
+   * Resumes a cancelled watch at the compact revision, substituting the events recorded from the
+   * source for the missed ones.
    */
   private void resume(int number, WatchResponse cancellation) {
     long last = watched.get(number);
@@ -349,7 +368,7 @@ final class SimulatedTakeover implements AutoCloseable {
     finish();
   }
 
-  /** Every instance must serve, whatever has happened before. */
+  /** Checks that every instance still serves writes and reads, regardless of earlier faults. */
   private void awaitWrites() {
     int before = promises.acknowledgements();
     await("writes of the clients", () -> promises.acknowledgements() > before + 3);
@@ -364,7 +383,9 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  /** Waits until the copy has everything that was compacted, and serves the reads itself. */
+  /**
+   * Waits until the mirror has caught up with the source's last compaction and serves reads itself.
+   */
   void awaitCompleteCopy() {
     await(
         "a complete copy",
@@ -388,7 +409,9 @@ final class SimulatedTakeover implements AutoCloseable {
             }));
   }
 
-  /** Compacts what every watcher has, so that none has a reason to end. */
+  /**
+   * Compacts to a revision that every watcher has received, so that no watch should be cancelled.
+   */
   private void compact() {
     long revision =
         IntStream.range(0, watched.length()).mapToLong(watched::get).min().orElseThrow();
@@ -473,7 +496,7 @@ final class SimulatedTakeover implements AutoCloseable {
     return SwitchRequest.newBuilder().setAction(action);
   }
 
-  /** Returns whether the request succeeded. */
+  /** Sends a switch request, and returns whether it succeeded. */
   private boolean ask(SimulatedInstance instance, SwitchRequest.Builder request) {
     try {
       TakeoverGrpc.newBlockingStub(instance.served.client)
@@ -488,7 +511,10 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  /** Freezes, restores the snapshot into a new source, and follows that. */
+  /**
+   * Performs a rollback: freezes the store, restores its snapshot into a new source, and follows
+   * that source.
+   */
   private void goBack() throws Exception {
     checkOneWriter();
     lateAlarms.clear();
@@ -498,7 +524,8 @@ final class SimulatedTakeover implements AutoCloseable {
       recover();
     }
     SimulatedInstance instance = anyInstance(random);
-    instance.served.store.submit(new Command.ListLeases()).join(); // reads the other's batches
+    // This picks up the other instance's batches.
+    instance.served.store.submit(new Command.ListLeases()).join();
     Path snapshot = folder.resolve("snapshot");
     try (OutputStream file = Files.newOutputStream(snapshot)) {
       var parts =
@@ -515,7 +542,10 @@ final class SimulatedTakeover implements AutoCloseable {
     assertThat(ask(anyInstance(random), follow)).isTrue();
   }
 
-  /** Direct clients go on writing for a moment after the follower has lost the source. */
+  /**
+   * Cuts the mirror off from the source, lets direct clients keep writing briefly, and then stops
+   * the source and forces a switch.
+   */
   private void loseSource() {
     sourceLost = true;
     for (SimulatedInstance instance : instances) {
@@ -531,7 +561,7 @@ final class SimulatedTakeover implements AutoCloseable {
     seen.add("force");
   }
 
-  /** Starts the crashed instances again. */
+  /** Restarts the crashed instances. */
   void recover() throws Exception {
     for (int i = 0; i < instances.size(); i++) {
       if (instances.get(i).faults.crashed) {
@@ -545,7 +575,10 @@ final class SimulatedTakeover implements AutoCloseable {
     }
   }
 
-  /** Waits for the short leases to expire, wherever they are now, and checks the last owner. */
+  /**
+   * Waits for the short leases to expire on whichever store owns them, and then verifies the
+   * contents of the final owner.
+   */
   private void finish() throws InterruptedException {
     stopClients();
     Store owner =

@@ -37,7 +37,7 @@ class SourcePollerTest {
   @TempDir Path folder;
 
   @Test
-  void aSourceThatNeverAnswersInTheShortestTimeStillServes() throws Exception {
+  void sourceSlowerThanInitialTimeoutIsStillUsed() throws Exception {
     var timing =
         new Timing(Clock.SYSTEM, LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
     Host host = SmallStore.host();
@@ -67,7 +67,7 @@ class SourcePollerTest {
   }
 
   @Test
-  void memberIsGivenUpIfANewConnectionToItsUrlLeadsToAnotherCluster() throws Exception {
+  void memberIsDroppedIfNewConnectionReachesAnotherCluster() throws Exception {
     URI name = SimulatedTakeover.url(0);
     URI learned = SimulatedTakeover.url(1);
     try (Served etcd = Served.owner(Endpoint.parse("", folder.resolve("a")), SmallStore.host());

@@ -50,7 +50,7 @@ class SourceWatchTest {
     source.close();
   }
 
-  /** Writes a revision of two events, which is too large for one fragment. */
+  /** Writes one revision with two events. Large values make the revision span several fragments. */
   private void write(int valueBytes) {
     String value = "v".repeat(valueBytes);
     var txn =
@@ -66,7 +66,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void eventsThatExceedTheMemoryComeWholeAndInOrder() throws Exception {
+  void eventsExceedingMemoryLimitArriveInOrderAsWholeRevisions() throws Exception {
     List<Long> taken = new ArrayList<>();
     try (SourceWatch watch = SourceWatch.open(member, 2, folder, true)) {
       for (int i = 0; i < 40; i++) {
@@ -82,7 +82,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void responseThatExceedsTheMemoryIsSplitAndItsRevisionsStayWhole() throws Exception {
+  void oversizedResponseIsSplitAtRevisionBoundaries() throws Exception {
     write(3_000_000);
     write(3_000_000);
     List<Long> taken = new ArrayList<>();
@@ -98,7 +98,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void aWatchBehindACompactionNamesItsRevision() {
+  void watchFromCompactedRevisionReportsCompactRevision() {
     IntStream.range(0, 4).forEach(_ -> write(1));
     compact(4);
 
@@ -114,7 +114,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void aMemberFindsTheCompactRevision() {
+  void memberPositionIncludesCompactRevision() {
     IntStream.range(0, 20).forEach(_ -> write(1));
     assertThat(member.position(-1)).isEqualTo(new Member.Position(21, -1));
 
@@ -126,7 +126,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void connectionIsLostOnceItsOwnProbeFails() {
+  void connectionIsReportedLostWhenWatchProbeFails() {
     try (SourceWatch watch = SourceWatch.open(member, 2, folder)) {
       await().during(Duration.ofMillis(300)).until(() -> !watch.isConnectionLost());
 
@@ -137,7 +137,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void responseOfAnotherClusterEndsOnlyTheWatch() {
+  void responseFromAnotherClusterFailsOnlyTheWatch() {
     var stranger = new Member(member.etcd, 1, Duration.ofMinutes(1));
     try (SourceWatch watch = SourceWatch.open(stranger, 2, folder)) {
       assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
@@ -147,7 +147,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void callThatFailsBeforeItsRequestIsSentEndsOnlyTheWatch() {
+  void failureBeforeRequestIsSentFailsOnlyTheWatch() {
     var url =
         new LiveSource(URI.create("http://nobody:1"), null, null, null, null, ByteString.EMPTY);
     ManagedChannel closed = InProcessChannelBuilder.forName("nobody").directExecutor().build();

@@ -21,34 +21,44 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.Collectors;
 
 /**
- * What the clients of one history were told, and what must follow from it. Any thread.
+ * Records the responses that clients received in one simulation run, and checks the following
+ * invariants against them. Thread-safe.
  *
  * <ol>
- *   <li>A revision has one content, whichever server reports it. So no two stores were writable.
- *   <li>The last owner has each acknowledged write, once, and each acknowledged lease.
- *   <li>A linearizable read sees each write that any server acknowledged before.
- *   <li>A watch gets each revision once, in order, and ends only with its server, or when the
- *       source is compacted past it.
+ * <li>A revision has the same content regardless of which server reports it, which shows that two
+ *     stores were never writable at the same time.
+ * <li>The final owner contains every acknowledged write exactly once, and every acknowledged lease.
+ * <li>A linearizable read sees every write that any server acknowledged before it.
+ * <li>A watch receives every revision exactly once and in order, and is terminated only when its
+ *     server stops or the source is compacted past it.
  * </ol>
  */
 final class TakeoverPromises {
-  /** A write's acknowledgement. It is direct if the source gave it. */
+  /**
+   * The acknowledgement of a write. It is direct if it came from the source rather than through the
+   * mirror.
+   */
   record Ack(long revision, ByteString value, boolean direct) {}
 
   private final Queue<String> broken = new ConcurrentLinkedQueue<>();
   private final Queue<Ack> acks = new ConcurrentLinkedQueue<>();
   private final NavigableMap<Long, List<Event>> revisions = new ConcurrentSkipListMap<>();
 
-  /** The times to live of leases that must exist; 0 for those that must not. */
+  /** The expected TTL of each lease by ID, or 0 if the lease must not exist. */
   final Map<Long, Long> leases = new ConcurrentHashMap<>();
 
-  /** The newest revision that the source or a follower has acknowledged. */
+  /** The latest revision that the source or a mirror has acknowledged. */
   final LongAccumulator newest = new LongAccumulator(Math::max, 0);
 
-  /** The same without the source, whose writes a forced switch may lose. */
+  /**
+   * The latest revision that a mirror has acknowledged. Direct writes to the source are excluded
+   * because a forced switch may lose them.
+   */
   final LongAccumulator newestOfFollower = new LongAccumulator(Math::max, 0);
 
-  /** Whether the source has lost a member, so that requests may fail in a calm history too. */
+  /**
+   * Whether the source has lost a member, in which case requests may fail even in a fault-free run.
+   */
   volatile boolean mayFail;
 
   void broken(String promise) {
@@ -71,7 +81,7 @@ final class TakeoverPromises {
     return acks.size();
   }
 
-  /** Notes a watcher's events, and returns its newest revision. */
+  /** Records a watcher's events, and returns the latest revision that it has received. */
   long watched(long seen, List<Event> events) {
     long last = seen;
     for (var revision :
@@ -92,9 +102,10 @@ final class TakeoverPromises {
   }
 
   /**
-   * Compares the acknowledgements with the events, and the events with the last owner.
+   * Checks the acknowledgements against the events, and the events against the contents of the
+   * final owner.
    *
-   * @param forcedAt the revision of a forced switch; the greatest number without one
+   * @param forcedAt the revision of the forced switch, or {@code Long.MAX_VALUE} if there was none
    */
   void checkKept(List<KeyValue> keys, Map<Long, Long> leasesKept, long forcedAt) {
     check();

@@ -19,21 +19,21 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Seeded histories of writes, leases, compactions, cut connections, switches, rollbacks, the acts
- * of a {@link SimulatedOperator}, and a fault or a crash at any step of a switch. {@link
- * TakeoverPromises} lists what must hold.
+ * Runs seeded simulations of writes, leases, compactions, dropped connections, switches, rollbacks
+ * and the actions of a {@link SimulatedOperator}, with a fault or a crash at any step of a switch.
+ * {@link TakeoverPromises} lists the invariants.
  *
- * <p>{@code -Drowan.takeover.histories} sets their number.
+ * <p>{@code -Drowan.takeover.histories} sets the number of runs.
  */
 @Suite.Ci
 @Suite.Seeds
 class TakeoverSimulationTest {
   private static final int HISTORIES = Integer.getInteger("rowan.takeover.histories", 24);
 
-  /** Histories at a time. Each one waits most of its time. */
+  /** The number of concurrent runs. Each run spends most of its time waiting. */
   private static final int PARALLEL = 6;
 
-  /** With so many histories, each kind of event must have happened. */
+  /** With at least this many runs, every kind of event is expected to occur. */
   private static final int COVERING = 200;
 
   @TempDir Path folder;

@@ -12,12 +12,15 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that finish an undelete, in the order that works. Not thread-safe. */
+/**
+ * Collects the commands that the operator must run to complete an undelete, in the required order.
+ * Not thread-safe.
+ */
 final class NextCommands {
   private final Inspection asked;
   private final List<String> patches = new ArrayList<>();
 
-  /** The keys that no manifest can bring back. */
+  /** The keys that can't be restored from a manifest. */
   private final Set<String> unreadable = new TreeSet<>();
 
   private boolean creates;
@@ -37,11 +40,12 @@ final class NextCommands {
   /**
    * Prints the commands, if there are any.
    *
-   * @param deleted the deletion of the namespace that the inspection names
+   * @param deleted the deletion of the inspected namespace, or null if there was none
    */
   void print(@Nullable DeletedNamespace deleted, Consumer<String> notes) {
     List<String> commands = new ArrayList<>(patches);
-    // Only a namespace's deletion proves that all keys of a directory are meant.
+    // A whole key prefix is restored only if its namespace was deleted, because otherwise the user
+    // may not want all of its keys.
     boolean whole = deleted != null && asked.names().text().isEmpty();
     unreadable.stream()
         .map(key -> whole && isInNamespace(key) ? key.substring(0, key.lastIndexOf('/') + 1) : key)
@@ -104,7 +108,8 @@ final class NextCommands {
     if (asked.store() instanceof Inspection.Store.Served served) {
       words.addAll(served.flags());
     } else {
-      // Without it, the command would go to the default server, which may have another store.
+      // Without this placeholder, the command would go to the default server, which may serve a
+      // different store.
       words.add("--endpoints=SERVER");
     }
     return Shell.line(words);

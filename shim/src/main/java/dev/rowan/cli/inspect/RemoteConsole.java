@@ -10,18 +10,20 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The command {@code console}: serves a remote server's console with the user's credentials. */
+/**
+ * The {@code console} command, which serves a remote server's console using the user's credentials.
+ */
 public final class RemoteConsole {
-  /** Time between two checks of the server. A check also renews the user's token. */
+  /** The interval between checks of the server. Each check also renews the user's token. */
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(5);
 
   private RemoteConsole() {}
 
   /**
-   * Serves until the process ends or the thread is interrupted.
+   * Serves the console until the process exits or the thread is interrupted.
    *
-   * @param out receives the address
-   * @throws CommandException if the server can't be used, or the port is taken
+   * @param out receives the console's address
+   * @throws CommandException if the server can't be used, or the port is already in use
    */
   public static void serve(
       List<LiveSource> servers, int port, Consumer<String> out, Consumer<String> notes)
@@ -32,7 +34,7 @@ public final class RemoteConsole {
         notes.accept(
             "open this address for the console of "
                 + history.server()
-                + ". It works once. Ctrl-C stops the console");
+                + ". The address works only once. Ctrl-C stops the console");
         out.accept(console.address() + "\n");
         watch(history, notes);
       } catch (IOException e) {
@@ -44,7 +46,10 @@ public final class RemoteConsole {
     }
   }
 
-  /** A server that asks for a user is fine: the page then shows its login. */
+  /**
+   * Checks that the server is usable. A server that requires authentication is accepted, because
+   * the console then shows its login page.
+   */
   private static void check(ServedHistory history) throws CommandException {
     try {
       history.requireCurrent();
@@ -55,7 +60,7 @@ public final class RemoteConsole {
     }
   }
 
-  /** Reports when the server stops answering, and when it is back. */
+  /** Polls the server, and reports when it stops responding and when it recovers. */
   private static void watch(ServedHistory history, Consumer<String> notes)
       throws InterruptedException {
     boolean failing = false;
@@ -64,12 +69,12 @@ public final class RemoteConsole {
       try {
         check(history);
         if (failing) {
-          notes.accept(history.server() + " answers again");
+          notes.accept(history.server() + " is responding again");
         }
         failing = false;
       } catch (CommandException e) {
         if (!failing) {
-          notes.accept(e.getMessage() + ". Trying again");
+          notes.accept(e.getMessage() + ". Retrying");
         }
         failing = true;
       }

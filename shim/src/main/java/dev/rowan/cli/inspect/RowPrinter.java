@@ -15,22 +15,22 @@ import java.time.Instant;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Prints rows one after the other. */
+/** Prints a sequence of history rows in one output format. */
 interface RowPrinter {
   void print(HistoryRow row);
 
-  /** Ends the output. */
+  /** Finishes the output after the last row. */
   default void end() {}
 
   /**
-   * The time of a row. It includes milliseconds unless they are 0, so that --at with this time
-   * finds the row.
+   * Formats the timestamp of a row. Milliseconds are included unless they are 0, so that passing
+   * the result to --at finds the row.
    */
   static String time(HistoryRow row) {
     return row.getTimeMs() == 0 ? "-" : Instant.ofEpochMilli(row.getTimeMs()).toString();
   }
 
-  /** The kind of a change. */
+  /** Returns whether the row created, changed or deleted its key, as a word. */
   static String change(HistoryRow row) {
     KeyValue kv = row.getKv();
     return row.getDeleted()
@@ -58,7 +58,10 @@ interface RowPrinter {
     }
   }
 
-  /** Prints each value as a document, with its key in a comment unless there is only one. */
+  /**
+   * Prints each value as a separate document, preceded by a comment with its key unless only one
+   * key is printed.
+   */
   final class Documents implements RowPrinter {
     private final Consumer<String> out;
     private final boolean named;
@@ -66,9 +69,9 @@ interface RowPrinter {
     private boolean begun;
 
     /**
-     * Prepares the output.
+     * Creates the printer.
      *
-     * @param crlf whether lines of values may end with CR LF
+     * @param crlf whether CR LF line endings in values are preserved
      */
     Documents(Consumer<String> out, boolean named, boolean crlf) {
       this.out = out;
@@ -96,7 +99,7 @@ interface RowPrinter {
     }
   }
 
-  /** Prints one JSON object on each line. */
+  /** Prints one JSON object per line. */
   record JsonLines(Consumer<String> out) implements RowPrinter {
     private static final Gson GSON =
         new GsonBuilder().disableHtmlEscaping().serializeNulls().create();
@@ -141,7 +144,10 @@ interface RowPrinter {
   final class Changes implements RowPrinter {
     private final Consumer<String> out;
 
-    /** The newer change of the same key, whose predecessor comes next. */
+    /**
+     * The previous row, which is held back until the next older change of the same key arrives to
+     * compare it with.
+     */
     private @Nullable HistoryRow newer;
 
     Changes(Consumer<String> out) {

@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /** Reads the history from a running server. */
 final class ServedHistory implements HistorySource {
-  /** Timeouts for one page, and for all manifests. */
+  /** The timeouts for fetching one page of results and for streaming all manifests. */
   private static final int CALL_SECONDS = 60;
 
   private static final int MANIFESTS_SECONDS = 600;
@@ -32,7 +32,7 @@ final class ServedHistory implements HistorySource {
     this.server = server;
   }
 
-  /** Connects to the first server that answers. */
+  /** Connects to the first server that responds. */
   static ServedHistory open(List<LiveSource> servers) throws CommandException {
     return new ServedHistory(LiveEtcd.connectAny(servers));
   }
@@ -57,7 +57,7 @@ final class ServedHistory implements HistorySource {
   public void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException {
     if (request.getOwnership()) {
-      requireCurrent(); // an older server would ignore the field
+      requireCurrent(); // An older server would silently ignore this field.
     }
     var _ =
         call(channel -> {
@@ -69,7 +69,7 @@ final class ServedHistory implements HistorySource {
         });
   }
 
-  /** Fails unless the server has the whole History service of this version. */
+  /** Fails unless the server implements all of this version's History service. */
   void requireCurrent() throws CommandException {
     var _ =
         call(channel ->
@@ -93,7 +93,7 @@ final class ServedHistory implements HistorySource {
   private CommandException explained(StatusRuntimeException e) {
     if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
       return new CommandException(
-          server + " has no History service: it is an etcd, or an older Rowan", e);
+          server + " has no History service: it is an etcd server or an older version of Rowan", e);
     }
     return StoredHistory.isRejection(e) ? StoredHistory.explained(e) : server.failed("reading", e);
   }

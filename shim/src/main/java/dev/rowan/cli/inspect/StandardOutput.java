@@ -5,19 +5,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** Finds out where the process's standard output leads. */
+/** Detects whether the process's standard output is redirected. */
 public final class StandardOutput {
-  /** The bits of a file's mode that hold its type. POSIX's S_IFMT. */
+  /** The mask for the file type bits of a file mode (S_IFMT in POSIX). */
   private static final int TYPE = 0xF000;
 
-  /** S_IFIFO, S_IFREG and S_IFSOCK. */
+  /** The file types of a pipe, a regular file and a socket (S_IFIFO, S_IFREG and S_IFSOCK). */
   private static final Set<Integer> REDIRECTED = Set.of(0x1000, 0x8000, 0xC000);
 
   private StandardOutput() {}
 
   /**
-   * Whether the output is certainly a pipe, a file or a socket. {@link System#console} isn't
-   * enough: it is also null if only the input is redirected.
+   * Returns whether standard output is known to be a pipe, a file or a socket. Checking {@link
+   * System#console} isn't enough, because it is also null when only the input is redirected.
    */
   public static boolean isRedirected() {
     try {

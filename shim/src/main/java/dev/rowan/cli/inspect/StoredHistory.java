@@ -16,7 +16,7 @@ import dev.rowan.store.model.HistoryRejection;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Consumer;
 
-/** Reads the history directly from a database, with the same code as a server. */
+/** Reads the history directly from a database, using the same code as the server. */
 final class StoredHistory implements HistorySource {
 
   private final RevisionLog log;
@@ -55,7 +55,10 @@ final class StoredHistory implements HistorySource {
     }
   }
 
-  /** Whether Rowan rejected the request itself. The description then gives the reason. */
+  /**
+   * Returns whether Rowan itself rejected the request, in which case the status description gives
+   * the reason.
+   */
   static boolean isRejection(StatusRuntimeException e) {
     return String.valueOf(e.getStatus().getDescription()).startsWith(HistoryRejection.OWN);
   }

@@ -30,9 +30,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command {@code undelete}: puts keys back with the bytes that they had. Each key gets a
- * transaction of its own, which fails if somebody has written the key since Rowan compared it. Not
- * thread-safe.
+ * The {@code undelete} command, which restores keys to their earlier values, byte for byte. Each
+ * key is written in its own transaction, which fails if another client has written the key since
+ * Rowan read it. Not thread-safe.
  */
 public final class Undelete {
   private static final int CALL_SECONDS = 60;
@@ -47,11 +47,11 @@ public final class Undelete {
   private final EncryptedObjects encrypted = new EncryptedObjects();
 
   /**
-   * What to put back.
+   * Describes which keys to restore.
    *
-   * @param prefix whether the name is a prefix even without a slash at its end
-   * @param at the moment to return to; null for the last values of deleted keys
-   * @param since the moment after which deletions count, without {@code at}
+   * @param prefix whether the name is treated as a prefix even without a trailing slash
+   * @param at the point in time to restore, or null to restore the last values of deleted keys
+   * @param since if {@code at} is null, only keys deleted after this point in time are restored
    */
   public record Request(
       List<LiveSource> servers,
@@ -66,13 +66,13 @@ public final class Undelete {
     }
   }
 
-  /** What the user allows. Each has a flag of its name. */
+  /** The actions that the user has allowed. Each corresponds to the flag of the same name. */
   public enum Consent {
-    /** Without it, the command only shows what it would do. */
+    /** Write the keys. Without this, the command only shows what it would do. */
     WRITE,
-    /** Replace values that differ now. */
+    /** Overwrite keys whose current value is different. */
     OVERWRITE,
-    /** Put keys back whose leases have ended. They then stay indefinitely. */
+    /** Restore keys whose leases no longer exist. The restored keys never expire. */
     WITHOUT_LEASE
   }
 
@@ -83,9 +83,10 @@ public final class Undelete {
   }
 
   /**
-   * Prints a line for each key, and writes it if the user has agreed.
+   * Prints a line for each key, and writes the key if the user has allowed writing.
    *
-   * @throws CommandException if nothing is found, or if a key that should be written was skipped
+   * @throws CommandException if no key is found, or if a key that should have been written was
+   *     skipped
    */
   public static void run(Request asked, Consumer<String> out, Consumer<String> notes)
       throws CommandException {
@@ -98,21 +99,24 @@ public final class Undelete {
         String more =
             asked.prefix || asked.names.text().endsWith("/")
                 ? ""
-                : ". --prefix takes all keys that begin so";
+                : ". --prefix selects all keys that start with this name";
         throw search.nothing(
             at == null
-                ? "no deletion of " + names + " is known. --at returns to an earlier value" + more
+                ? "no deletion of " + names + " is known. --at restores an earlier value" + more
                 : "no key "
                     + names
-                    + " existed at that moment. --since takes deleted keys instead"
+                    + " existed at that point in time. --since selects deleted keys instead"
                     + more,
-            "nothing is known of " + names);
+            "nothing is known about " + names);
       }
       undelete.sumUp(notes);
     }
   }
 
-  /** A deleted namespace returns to the moment before its deletion, as in the manifests. */
+  /**
+   * Returns the point in time to restore. As with manifests, a deleted namespace is restored to its
+   * state just before the deletion.
+   */
   private @Nullable Moment moment(Consumer<String> notes) throws CommandException {
     DeletedNamespace deleted =
         asked.at == null && asked.since.equals(Moment.getDefaultInstance())
@@ -132,7 +136,7 @@ public final class Undelete {
     return Moment.newBuilder().setRevision(revision).build();
   }
 
-  /** Returns false if there are no such keys. */
+  /** Restores the given keys, and returns false if none were found. */
   private boolean putBack(KeyNames.Keys keys, @Nullable Moment at) throws CommandException {
     Inspection.Question question =
         at == null
@@ -157,7 +161,10 @@ public final class Undelete {
     return !seen.isEmpty();
   }
 
-  /** An object of a deleted namespace may have been marked for deletion in its last state. */
+  /**
+   * Returns the object as it was before its namespace was deleted, if applicable, because its last
+   * state may already be marked for deletion.
+   */
   private HistoryRow beforeDeletion(HistoryRow deletion) throws CommandException {
     long before = deletion.getExplanation().getBeforeNamespaceDeletion();
     if (before == 0) {
@@ -176,15 +183,15 @@ public final class Undelete {
     boolean exists = now.getModRevision() != 0;
     boolean leaseEnded = old.getLease() != 0 && !isAlive(old.getLease());
     if (old.getVersion() == 0) {
-      skip(row, "the history lacks its value");
+      skip(row, "its value is missing from the history");
     } else if (exists && now.getValue().equals(old.getValue())) {
       unchanged++;
     } else if (exists && !asked.consents.contains(Consent.OVERWRITE)) {
-      skip(row, "it has another value now; --overwrite replaces that");
+      skip(row, "it has a different value now; --overwrite replaces it");
     } else if (leaseEnded && !asked.consents.contains(Consent.WITHOUT_LEASE)) {
-      skip(row, "its lease has ended; --without-lease puts it back for good");
+      skip(row, "its lease no longer exists; --without-lease restores it permanently");
     } else if (writes() && !write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision())) {
-      skip(row, "somebody has just written it");
+      skip(row, "another client has just written it");
     } else {
       changed++;
       KubernetesObject object = KubernetesObject.of(old.getValue());
@@ -194,7 +201,7 @@ public final class Undelete {
     }
   }
 
-  /** A missing key has the revision 0. */
+  /** Reads the current state of a key. A missing key is returned with revision 0. */
   private KeyValue read(ByteString key) throws CommandException {
     RangeRequest read = RangeRequest.newBuilder().setKey(key).build();
     RangeResponse found = source.call(channel -> kv(channel).range(read));
@@ -216,7 +223,7 @@ public final class Undelete {
         > 0;
   }
 
-  /** Writes a key if it still has this revision, which is 0 for a missing key. */
+  /** Writes a key if its mod revision is still the given one (0 for a missing key). */
   private boolean write(KeyValue old, long leaseId, long modRevision) throws CommandException {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(old.getKey()).setValue(old.getValue()).setLease(leaseId);
@@ -238,7 +245,8 @@ public final class Undelete {
       return done.getSucceeded();
     } catch (StatusRuntimeException e) {
       String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
-      // Without its cause: after a denial, the search would go on with other keys.
+      // The cause is omitted because the search would otherwise treat a permission error as a
+      // reason to continue with other keys.
       throw new CommandException(String.valueOf(source.server().failed(doing, e).getMessage()));
     }
   }
@@ -259,11 +267,12 @@ public final class Undelete {
   private void sumUp(Consumer<String> notes) throws CommandException {
     if (hasObjects) {
       notes.accept(
-          "kube-apiserver doesn't check objects that are written past it. Prefer rowan deleted --output manifest");
+          "kube-apiserver doesn't validate objects that are written directly to the "
+              + "store. Prefer rowan deleted --output manifest");
     }
     int deleted = encrypted.check(key -> read(key).getModRevision() != 0, notes);
     String counts =
-        "%d, skipped: %d, already as they were: %d".formatted(changed, skipped, unchanged);
+        "%d, skipped: %d, already identical: %d".formatted(changed, skipped, unchanged);
     if (!writes()) {
       notes.accept(
           "keys to write: "

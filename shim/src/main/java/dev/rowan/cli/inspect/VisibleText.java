@@ -8,29 +8,32 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Escapes stored text for terminals and comments. A terminal would obey control characters, and a
- * line break would end a comment.
+ * Escapes stored text for display in terminals and comments. Otherwise a terminal would interpret
+ * control characters, and a line break would terminate a comment.
  */
 final class VisibleText {
-  /** Characters that control a terminal, end a line, or change the order of others. */
+  /** Matches characters that control a terminal, break a line, or change the text direction. */
   private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private VisibleText() {}
 
-  /** The text on one line, with escapes for characters that can't be seen. */
+  /** Returns the text on a single line, with invisible characters escaped. */
   static String of(String text) {
     return INVISIBLE
         .matcher(text)
         .replaceAll(found -> Matcher.quoteReplacement(escape(found.group().codePointAt(0))));
   }
 
-  /** The text with its lines and tabs, and with escapes for other control characters. */
+  /** Escapes all control characters except newlines and tabs. */
   static String lines(String text) {
     return ControlCharacters.replace(
         text, c -> c == '\n' || c == '\t' ? Character.toString(c) : escape(c));
   }
 
-  /** As {@link #lines}, but lines may end with CR LF, which overwrites nothing on a terminal. */
+  /**
+   * Like {@link #lines}, but also preserves CR LF line endings, which can't overwrite anything on a
+   * terminal.
+   */
   static String file(String text) {
     return Stream.of(text.split("\r\n", -1))
         .map(VisibleText::lines)
@@ -45,7 +48,7 @@ final class VisibleText {
     };
   }
 
-  /** Texts that follow a note, each on an indented line. */
+  /** Formats strings as a list to append to a message, each on its own indented line. */
   static String list(List<String> texts) {
     return texts.stream().map(text -> "\n    " + of(text)).collect(Collectors.joining());
   }

@@ -33,34 +33,40 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Trains the JVM's class cache, which makes later starts and their first minute faster. It runs a
- * server on a temporary store, or a quorum of three members, through what a restart is in a
- * cluster: the store is read, and then clients with certificates connect, list, watch and write.
+ * Trains the JVM's class cache, which speeds up later startups and the first minute after each. It
+ * runs a single server or a three-member quorum on a temporary store and simulates a restart in a
+ * cluster: the store is loaded, and then clients with certificates connect, list, watch and write.
  * The launcher runs this once after a build.
  *
- * <p>The client is a separate process. In the server's process it would distort the profiles of
- * classes that both use, and fill the cache with its own.
+ * <p>The client runs in a separate process. Inside the server's process it would distort the
+ * profiles of classes that both use, and fill the cache with its own classes.
  */
 public final class Warmup {
   private static final long DEADLINE_SECONDS = 300;
   private static final int MEMBERS = 3;
 
-  /** Without TLS, then with TLS. */
+  /** One listener without TLS, followed by one with TLS. */
   private static final String CLIENT_URLS =
       "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0";
 
-  /** Each client creates, reads and changes this many objects. */
+  /**
+   * A workload: the number of clients, and the number of objects that each creates, reads and
+   * updates.
+   */
   private record Load(int clients, int objects) {}
 
-  /** Many concurrent clients cause large batches. */
+  /** The workload for a single server, where many concurrent clients produce large batches. */
   private static final Load ALONE = new Load(32, 30);
 
-  /** Appends dominate the cost of a put in a quorum. Few clients cause many small appends. */
+  /**
+   * The workload for a quorum. Appends dominate the cost of a put there, and a small number of
+   * clients produces many small appends.
+   */
   private static final Load QUORUM = new Load(6, 80);
 
   private Warmup() {}
 
-  /** Takes one argument: {@code alone} or {@code quorum}. */
+  /** Runs the training. The only argument is {@code alone} or {@code quorum}. */
   public static void main(String[] args) throws Exception {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
@@ -81,15 +87,16 @@ public final class Warmup {
   }
 
   /**
-   * Runs command lines that end at once, including wrong ones. The cache omits classes that were
-   * loaded but not linked, and all classes that refer to them.
+   * Runs command lines that exit immediately, including invalid ones. This is needed because the
+   * cache omits classes that were loaded but not linked, and all classes that refer to them.
    */
   private static void commandLine() throws InterruptedException {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     for (String argument : List.of("--version", "--help", "--unknown", "--name", "argument")) {
       var _ = Main.run(List.of(argument), Map.of(), nowhere, nowhere);
     }
-    // Main does this while it serves. Here a signal ends the process.
+    // Main also installs signal handlers when it runs a server. Here a signal simply terminates the
+    // process.
     Signals.handle(List.of("TERM", "INT"), number -> Runtime.getRuntime().halt(number));
   }
 
@@ -127,7 +134,7 @@ public final class Warmup {
     return configs;
   }
 
-  /** Fills the store, restarts the servers, and lets the clients come. */
+  /** Populates the store, restarts the servers, and then runs the client workload. */
   private static void train(List<ServerConfig> configs, Load load, WarmupCertificates certificates)
       throws Exception {
     Logging.configure(configs.getFirst().log());
@@ -154,7 +161,9 @@ public final class Warmup {
     }
   }
 
-  /** Starts the servers at once, because a member waits for the others. */
+  /**
+   * Starts the servers concurrently, because each member waits for the other members at startup.
+   */
   private static List<Server> start(List<ServerConfig> configs)
       throws ExecutionException, InterruptedException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -203,7 +212,7 @@ public final class Warmup {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
-                // Without a configuration, the client would log each frame.
+                // Without a logging configuration, the client would log every frame.
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -212,7 +221,7 @@ public final class Warmup {
     Process process = new ProcessBuilder(command).inheritIO().start();
     if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
       process.destroyForcibly();
-      throw new IllegalStateException("the load failed");
+      throw new IllegalStateException("the warm-up workload failed");
     }
   }
 

@@ -33,18 +33,20 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Rare calls that should be fast nevertheless: logins, leases and HTTP pages. */
+/**
+ * Exercises calls that are infrequent but should still be fast: logins, leases and HTTP endpoints.
+ */
 final class WarmupCalls {
-  /** One round in this many also requests HTTP pages. */
+  /** The HTTP endpoints are requested once every this many rounds. */
   private static final int PAGE_ROUNDS = 5;
 
-  /** Few, because bcrypt is slow. */
+  /** The number of logins, which is small because bcrypt is slow. */
   private static final int LOGINS = 8;
 
   private static final long DEADLINE_SECONDS = 60;
   private static final String ROOT = "root";
 
-  /** Not among the keys that {@link WarmupLoad} watches. */
+  /** A key outside the range that {@link WarmupLoad} watches. */
   private static final ByteString KEY = ByteString.copyFromUtf8("/warmup-call");
 
   private static final Metadata.Key<String> TOKEN =
@@ -134,7 +136,7 @@ final class WarmupCalls {
             .authDisable(AuthDisableRequest.getDefaultInstance());
   }
 
-  /** Waits for the first renewal. */
+  /** Signals the latch when the first keep-alive response arrives. */
   private record Renewal(CountDownLatch renewed) implements StreamObserver<LeaseKeepAliveResponse> {
     @Override
     public void onNext(LeaseKeepAliveResponse response) {

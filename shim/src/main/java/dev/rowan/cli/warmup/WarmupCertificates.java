@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The files of mutual TLS: one certificate with kubeadm's type of key, and one with K3s's. */
+/**
+ * The certificate and key files for mutual TLS. One certificate has the key type that kubeadm uses,
+ * and the other has the type that K3s uses.
+ */
 record WarmupCertificates(Path folder) {
 
   void make() throws StartException, IOException {
@@ -26,9 +29,9 @@ record WarmupCertificates(Path folder) {
   }
 
   /**
-   * A server's flags.
+   * Returns the TLS flags for a server.
    *
-   * @param prefix {@code --} for clients, or {@code --peer-}
+   * @param prefix {@code --} for the client port, or {@code --peer-} for the peer port
    */
   List<String> flags(String prefix, KeyType type) {
     return List.of(
@@ -38,7 +41,7 @@ record WarmupCertificates(Path folder) {
         prefix + "client-cert-auth");
   }
 
-  /** A client of a server that has the RSA key. */
+  /** Returns client credentials for connecting to a server that uses the RSA certificate. */
   ChannelCredentials client(KeyType type) throws IOException {
     return TlsChannelCredentials.newBuilder()
         .trustManager(certificate(KeyType.RSA2048).toFile())

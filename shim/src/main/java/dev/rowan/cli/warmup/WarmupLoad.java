@@ -33,9 +33,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The load of {@link Warmup}: what kube-apiservers do when they reconnect. They open many
- * connections with client certificates, list and watch, and then read and write. The requests of
- * tools and probes follow.
+ * The client workload for {@link Warmup}, which imitates kube-apiservers that reconnect. It opens
+ * many connections with client certificates, lists and watches, and then reads and writes. Finally,
+ * it sends the requests that tools and health probes typically send.
  */
 public final class WarmupLoad {
   private static final int CONNECTIONS = 60;
@@ -43,7 +43,7 @@ public final class WarmupLoad {
   private static final int CALL_ROUNDS = 40;
   private static final int GETS = 2;
 
-  /** Revisions that the watchers start in the past. */
+  /** The number of revisions in the past at which the watchers start. */
   private static final int MISSED = 20;
 
   private static final int PAGE = 100;
@@ -51,7 +51,10 @@ public final class WarmupLoad {
 
   private static final long DEADLINE_SECONDS = 60;
 
-  /** A slow machine trains with what it gets done in this time. */
+  /**
+   * The time limit for the workload. A slow machine is trained only on the work that it completes
+   * in this time.
+   */
   private static final Duration LOAD_MAX = Duration.ofSeconds(30);
 
   private final KVGrpc.KVBlockingStub stub;
@@ -65,9 +68,9 @@ public final class WarmupLoad {
   }
 
   /**
-   * Takes the number of clients, the number of objects for each client, the directory of the
-   * certificates, and for each server an address without TLS and one with TLS. Throws if a response
-   * is unexpected.
+   * Runs the workload, and throws on any unexpected response. The arguments are the number of
+   * clients, the number of objects per client, the certificate directory, and a plaintext and a TLS
+   * address for each server.
    */
   public static void main(String[] args) throws Exception {
     var certificates = new WarmupCertificates(Path.of(args[2]));
@@ -84,14 +87,14 @@ public final class WarmupLoad {
               .build());
       check(new WarmupLoad(channels.getLast()).kv().range(page(i)).getKvsCount() > 0);
     }
-    // Few connections are busy in a cluster. Here half of them have TLS.
+    // In a real cluster only a few connections are busy. Half of the busy connections here use TLS.
     write(channels.subList(0, 2 * servers), Integer.parseInt(args[0]), Integer.parseInt(args[1]));
     WarmupCalls.make(channels.getFirst(), args[3], CALL_ROUNDS);
     WarmupCalls.end(channels.getFirst());
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  /** Runs the clients, and waits for their events. */
+  /** Runs the clients, and waits until the watchers have received all resulting events. */
   private static void write(List<ManagedChannel> channels, int count, int objects)
       throws ExecutionException, InterruptedException {
     List<WarmupLoad> loads = channels.stream().map(WarmupLoad::new).toList();
@@ -128,7 +131,7 @@ public final class WarmupLoad {
     }
   }
 
-  /** Lists all objects in pages, and returns their revision. */
+  /** Lists all objects page by page, and returns the revision of the list. */
   private long list() {
     RangeRequest.Builder request = page(0).toBuilder().setKey(PREFIX);
     while (true) {
@@ -143,14 +146,14 @@ public final class WarmupLoad {
     }
   }
 
-  /** Returns the number of changes. */
+  /** Runs one client's requests, and returns the number of changes that it made. */
   private int client(String name, int objects) {
     long begun = System.nanoTime();
     int round = 0;
     for (; round < objects && System.nanoTime() - begun < LOAD_MAX.toNanos(); round++) {
       ByteString key = PREFIX.concat(ByteString.copyFromUtf8(name + round));
       RequestOp put = RequestOp.newBuilder().setRequestPut(WarmupObjects.put(key, round)).build();
-      // Programs other than kube-apiserver write without a transaction.
+      // Clients other than kube-apiserver write without a transaction, so both forms are exercised.
       long created =
           round % 2 == 0
               ? change(key, 0, put)
@@ -171,7 +174,7 @@ public final class WarmupLoad {
     return round * 4;
   }
 
-  /** A page from a stored object on. */
+  /** Returns a request for one page, starting at the stored object with the given number. */
   private static RangeRequest page(int first) {
     return RangeRequest.newBuilder()
         .setKey(WarmupObjects.stored(first))
@@ -204,7 +207,9 @@ public final class WarmupLoad {
     }
   }
 
-  /** Counts events. If the stream ends early, events are missing. */
+  /**
+   * Counts watch events. If the stream closes early, the caller notices that events are missing.
+   */
   private record Watched(Semaphore events) implements StreamObserver<WatchResponse> {
     @Override
     public void onNext(WatchResponse response) {

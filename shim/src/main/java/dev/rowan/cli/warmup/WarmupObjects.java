@@ -9,17 +9,20 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 
-/** The objects of {@link Warmup}, and the client that stores some before the restart. */
+/**
+ * Defines the objects that {@link Warmup} uses, and acts as the client that populates the store
+ * before the restart.
+ */
 public final class WarmupObjects {
   static final ByteString PREFIX = ByteString.copyFromUtf8("/warmup/");
   static final ByteString PREFIX_END = ByteString.copyFromUtf8("/warmup0");
 
-  /** Objects that are stored under one revision. */
+  /** The number of objects written in each transaction, and therefore under one revision. */
   static final int TXN_PUTS = 100;
 
   private static final int TXNS = 50;
 
-  /** One object in so many is as large as a pod. The others are as large as a node's lease. */
+  /** One in this many objects has the size of a Pod. The rest have the size of a node's Lease. */
   private static final int POD_SHARE = 8;
 
   private static final ByteString POD = ByteString.copyFrom(new byte[8 << 10]);
@@ -27,7 +30,7 @@ public final class WarmupObjects {
 
   private WarmupObjects() {}
 
-  /** The key of a stored object. */
+  /** Returns the key of the stored object with the given number. */
   static ByteString stored(int number) {
     return PREFIX.concat(ByteString.copyFromUtf8("stored/" + number));
   }
@@ -39,7 +42,7 @@ public final class WarmupObjects {
         .build();
   }
 
-  /** Takes a server's address without TLS. */
+  /** Populates the store. The only argument is a server's plaintext address. */
   public static void main(String[] args) {
     ManagedChannel channel =
         Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();

@@ -25,19 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the server of an EmbeddedRowan on a thread of its own. That class may have another class
- * loader, so it knows only these interfaces of the JDK. Not for other programs. Any thread.
+ * Runs the server of an EmbeddedRowan on a dedicated thread. EmbeddedRowan may be in a different
+ * class loader, so it accesses this class only through the JDK interfaces implemented here. Not a
+ * public API. Thread-safe.
  */
 public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("dev.rowan.embed.EmbeddedRowan");
 
-  /** Flags that concern a process, not a server. */
+  /** The flags that apply to a whole process, and are therefore rejected for an embedded server. */
   private static final List<Flag> OF_PROCESS =
       List.of(Flag.HELP, Flag.VERSION, Flag.LOG_LEVEL, Flag.LOG_FORMAT, Flag.LOG_OUTPUTS);
 
   /**
-   * Longest wait for threads once all parts are closed. Netty and gRPC end their shared threads
-   * after a second without work, unless the program uses them too.
+   * The maximum time to wait for threads to exit after all components are closed. Netty and gRPC
+   * stop their shared threads after one idle second, unless the application also uses them.
    */
   private static final Duration THREADS_END_MAX = Duration.ofSeconds(3);
 
@@ -53,11 +54,11 @@ public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
 
   private ServerThread(ServerConfig config) {
     owner = Thread.ofPlatform().name("rowan-embedded").group(threads).unstarted(() -> run(config));
-    // Libraries find their plugins through it, and further threads inherit it.
+    // Libraries find their plugins through the context class loader, and new threads inherit it.
     owner.setContextClassLoader(ServerThread.class.getClassLoader());
   }
 
-  /** Starts a server, and returns when it serves. */
+  /** Starts a server, and returns once it is serving clients. */
   public static ServerThread start(String... flags) {
     var rowan = new ServerThread(parse(flags));
     rowan.owner.start();
@@ -82,9 +83,9 @@ public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
         FlagValue value = flags.given(flag);
         if (value != null) {
           throw value.error(
-              " is for the command rowan: remove it"
+              " applies only to the rowan command: remove it"
                   + (flag.group == Flag.Group.LOGGING
-                      ? ". An embedded server uses the program's SLF4J logging"
+                      ? ". An embedded server uses the application's SLF4J logging"
                       : ""));
         }
       }
@@ -111,12 +112,12 @@ public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
 
   private void fail(Throwable cause) {
     if (failure.compareAndSet(null, cause)) {
-      LOG.error("the store cannot go on; the embedded server stops", cause);
+      LOG.error("the store has failed; stopping the embedded server", cause);
     }
     stop.complete(null);
   }
 
-  /** The URLs at which clients are served. */
+  /** Returns the URLs on which the server accepts clients. */
   @Override
   public List<URI> get() {
     return serving.join();

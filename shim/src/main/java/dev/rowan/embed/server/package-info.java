@@ -1,4 +1,4 @@
-/** The part of an embedded server that needs Rowan's libraries. It is no public interface. */
+/** The part of an embedded server that depends on Rowan's libraries. It is not a public API. */
 @NullMarked
 package dev.rowan.embed.server;
 

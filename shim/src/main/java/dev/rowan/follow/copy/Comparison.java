@@ -14,12 +14,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** Compares the keys of the copy with those of the source. Blocks. */
+/** Compares the mirror's keys with the source's keys. The comparison blocks the calling thread. */
 public final class Comparison {
-  /** Attempts at a comparison, each of which a compaction may spoil. */
+  /** The maximum number of attempts. A concurrent compaction can make an attempt fail. */
   private static final int ATTEMPTS_MAX = 3;
 
-  /** Keys in a page, as kube-apiserver lists them. */
+  /** The number of keys per page, the same as in kube-apiserver's lists. */
   private static final int PAGE_KEYS = 500;
 
   private final LocalCopy copy;
@@ -31,9 +31,10 @@ public final class Comparison {
   }
 
   /**
-   * Compares both at the copy's newest revision, and says how.
+   * Compares the two stores at the mirror's latest revision, and returns a description of the check
+   * that was made.
    *
-   * @throws CommandException if they differ
+   * @throws CommandException if the stores differ
    */
   public static String of(LocalCopy copy, Member member)
       throws CommandException, InterruptedException {
@@ -54,8 +55,9 @@ public final class Comparison {
   }
 
   /**
-   * Equal hashes prove all kept revisions. Hashes also differ for equal keys: after a compaction
-   * that only one side has done yet, and if the source was restored with --bump-revision.
+   * Compares the hashes, and falls back to comparing the keys. Equal hashes prove that all retained
+   * revisions match. Hashes can differ despite equal keys if only one side has performed a
+   * compaction so far, or if the source was restored with --bump-revision.
    */
   private String at(long revision) throws CommandException, InterruptedException {
     if (revision > copy.compactRevision()) {

@@ -16,25 +16,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a new copy with the source, unless that was done while it was made. Its process may have
- * exited before the comparison, or because of it. {@link #step} runs on the thread {@code
- * rowan-follow-check}.
+ * Verifies a newly copied mirror against the source, unless that was done as part of the copy. The
+ * process that made the copy may have exited before the comparison, or because the comparison
+ * failed. {@link #step} runs on the thread {@code rowan-follow-check}.
  */
 public final class CopyCheck {
-  /** The note that the last copy was compared with the source. */
+  /** The ID of the meta row which records that the last copy was verified against the source. */
   private static final ByteString VERIFIED = ByteString.copyFromUtf8("verified");
 
-  /** The row that a new copy stores. */
+  /** The row that a new copy writes to clear the verification record. */
   static final MetaRow UNVERIFIED = new MetaRow(FollowRows.BUCKET, VERIFIED, null);
 
   private final LocalCopy copy;
   private final Source source;
   private final Timing timing;
 
-  /** The result of the first copy's own comparison; null if there was none. */
+  /** The result of the comparison made during the initial copy, or null if there was none. */
   private final @Nullable String firstResult;
 
-  /** The gaps at the last attempt. A comparison reads the whole source, so it is tried once. */
+  /**
+   * The history gaps at the time of the last attempt. Each copy is compared only once, because a
+   * comparison reads the whole source.
+   */
   private @Nullable List<CopyGap> attempted;
 
   public CopyCheck(LocalCopy copy, Source source, Timing timing, @Nullable String firstResult) {

@@ -5,9 +5,10 @@ import dev.rowan.follow.source.SourceLost;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers that the source has contradicted the copy, which may have the only record of lost
- * writes. After a compaction at the source, nothing would show that any more, and a new copy would
- * delete them. The note ends when the source's events continue the copy after all.
+ * Persistently records that the source has diverged from the mirror, which may contain the only
+ * copy of writes that the source lost. Without this record, a compaction of the source would hide
+ * the divergence, and a recopy would delete those writes. The record is cleared if the source's
+ * events turn out to be consistent with the mirror after all.
  */
 public final class Divergence {
   private final LocalCopy copy;
@@ -16,7 +17,7 @@ public final class Divergence {
     this.copy = copy;
   }
 
-  /** Makes a step store the note before its failure ends the server. */
+  /** Wraps a step so that a divergence is recorded before the failure stops the server. */
   public Loop.Step notedBy(Loop.Step step) {
     return () -> {
       try {
@@ -30,7 +31,10 @@ public final class Divergence {
     };
   }
 
-  /** Throws {@link SourceLost} if there is a note, and the source was compacted past the copy. */
+  /**
+   * Throws {@link SourceLost} if a divergence is recorded and the source has been compacted past
+   * the mirror.
+   */
   void check(long compactRevision) {
     ByteString reason = reason();
     if (reason != null && compactRevision > copy.revision()) {
@@ -45,7 +49,7 @@ public final class Divergence {
     return reason() != null;
   }
 
-  /** Blocks if there is a note. */
+  /** Clears the recorded divergence. Blocks only if there is one. */
   void clear() throws InterruptedException {
     if (isNoted()) {
       copy.note(id(), null);

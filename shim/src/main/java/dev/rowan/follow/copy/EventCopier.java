@@ -24,20 +24,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends the source's events to the store. Each instance over a shared database does this, and the
- * first one to append a revision wins. So no instance waits for another one that may be dead.
- * {@link #step} runs on the thread {@code rowan-follow-events}.
+ * Appends the source's events to the store. With a shared database, every instance does this and
+ * the first to append a revision wins, so that no instance has to wait for another that may have
+ * died. {@link #step} runs on the thread {@code rowan-follow-events}.
  */
 public final class EventCopier implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(EventCopier.class);
 
   /**
-   * While its connection answers other calls, a watch may be silent for this many times of an
-   * answer. etcd sends nothing while it prepares the events of a large deletion.
+   * How long a watch may deliver nothing while its connection still responds to other calls, as a
+   * multiple of the response timeout. etcd sends nothing while it prepares the events of a large
+   * deletion.
    */
   private static final int SILENT_ANSWERS_MAX = 10;
 
-  /** So many events get the time of one request. Even a starved machine stores them sooner. */
+  /**
+   * An append is allowed one additional request timeout for every this many events. Even an
+   * overloaded machine stores them faster than that.
+   */
   private static final int EVENTS_PER_TIMEOUT = 5_000;
 
   private final LocalCopy copy;
@@ -48,30 +52,39 @@ public final class EventCopier implements AutoCloseable {
   private final Recopy recopy;
   private volatile @Nullable SourceWatch watch;
 
-  /** The member that was in use when the watch began, on another connection; null if unknown. */
+  /**
+   * The member that was in use, on a separate connection, when the watch started; null if unknown.
+   */
   private @Nullable Member watchedWith;
 
-  /** The ownership's takeovers when the watch began. */
+  /** The ownership's takeover count when the watch started. */
   private long takeovers;
 
-  /** Events that are taken from the watch, and not stored yet. */
+  /** The events that have been received from the watch but not yet stored. */
   private List<Event> unstored = List.of();
 
-  /** Whether the next watch asks for fragments, because the last one ended without them. */
+  /**
+   * Whether the next watch requests fragmented responses, because the last watch failed on a
+   * response that was too large.
+   */
   private boolean fragments;
 
-  /** Watches in a row that were given up as silent. Each gets twice the time of the last. */
+  /**
+   * The number of consecutive watches that were abandoned as stalled. Each watch gets twice as much
+   * time as the previous one.
+   */
   private int silent;
 
-  /** When the watch was last seen to make progress. */
+  /** The time at which the watch was last seen to make progress. */
   private long progressNanos;
 
   private volatile boolean busy = true;
 
   /**
-   * Makes a copier.
+   * Creates a copier.
    *
-   * @param first the watch that ran during the first copy; null if this process didn't make that
+   * @param first the watch that was opened during the initial copy, or null if this process didn't
+   *     perform that copy
    */
   public EventCopier(
       LocalCopy copy,
@@ -89,7 +102,9 @@ public final class EventCopier implements AutoCloseable {
     this.watch = first;
   }
 
-  /** Whether events have arrived that are not stored yet. Any thread. */
+  /**
+   * Returns whether any received events have not been stored yet. May be called from any thread.
+   */
   public boolean isBusy() {
     return busy;
   }
@@ -133,7 +148,10 @@ public final class EventCopier implements AutoCloseable {
     return Duration.ZERO;
   }
 
-  /** A new watch repeats the copy's newest revision, so that the store can compare it. */
+  /**
+   * Returns the current watch, opening one if necessary. A new watch starts at the mirror's latest
+   * revision, so that the store can compare that revision with its own.
+   */
   private @Nullable SourceWatch watch(Ownership ownership) {
     Member member = watch == null ? source.ready(ownership) : null;
     if (member != null) {
@@ -167,8 +185,9 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Whether the watch delivers nothing although the source has newer revisions. A new watch races
-   * the next compaction, so one that still delivers is kept, even if its member was given up.
+   * Returns whether the watch is delivering nothing although the source has newer revisions. A
+   * watch that still delivers events is kept even if its member is no longer in use, because a new
+   * watch would race with the next compaction.
    */
   private boolean isSilent(SourceWatch open, Ownership ownership) {
     if (open.hasProgressed()) {
@@ -195,8 +214,9 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Lets the source serve the clients, unless the store gets the compact revision from another
-   * instance. A watch may begin at that revision, but etcd before 3.5.16 has dropped its deletions.
+   * Records that the source has been compacted past the mirror, so that the source serves the
+   * clients, unless another instance appends the compact revision in the meantime. A watch could
+   * start at that revision, but etcd before 3.5.16 omits the revision's deletions.
    */
   private void noteOvertaken(long compactRevision) throws InterruptedException {
     for (long seen = 0;
@@ -217,7 +237,10 @@ public final class EventCopier implements AutoCloseable {
     }
   }
 
-  /** Returns false if the events name unknown leases, and no member is there to fetch them. */
+  /**
+   * Stores the pending events. Returns false if they refer to unknown leases and no member is
+   * available to fetch those from.
+   */
   private boolean store(Ownership ownership) throws InterruptedException {
     Map<Long, Long> granted = new HashMap<>();
     for (Set<Long> unknown = append(granted); !unknown.isEmpty(); unknown = append(granted)) {
@@ -230,11 +253,15 @@ public final class EventCopier implements AutoCloseable {
     return true;
   }
 
-  /** Returns the leases that have to be fetched first. */
+  /**
+   * Tries to append the pending events, and returns the IDs of any unknown leases that must be
+   * fetched first.
+   */
   private Set<Long> append(Map<Long, Long> granted) throws InterruptedException {
     try {
       var command = new Command.Copy(takeovers, Map.copyOf(granted), unstored, Set.of(), -1);
-      // A command that times out is still applied, so its repetitions would only fill the queue.
+      // The timeout grows with the batch, because a command that times out is still applied and
+      // retrying it would only fill the queue.
       Duration atMost = timing.requestMax().multipliedBy(1 + unstored.size() / EVENTS_PER_TIMEOUT);
       return Calls.await(copy.store.replica().submit(command, atMost));
     } catch (EtcdException e) {
@@ -242,15 +269,16 @@ public final class EventCopier implements AutoCloseable {
         case OWNER_CHANGED -> Set.of();
         case CORRUPT ->
             throw SourceLost.diverged(
-                "the source's events don't continue the copy; see the line above");
+                "the source's events are inconsistent with the mirror; see the previous "
+                    + "log line");
         case REFUSED, INTERNAL ->
-            throw new SourceLost("the store cannot hold the source's next revision");
+            throw new SourceLost("the store cannot accept the source's next revision");
         default -> throw e;
       };
     }
   }
 
-  /** Ends the watch. The next step begins another one. */
+  /** Closes the current watch. The next step opens a new one. */
   @Override
   public void close() {
     SourceWatch open = watch;

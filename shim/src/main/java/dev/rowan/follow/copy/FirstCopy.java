@@ -36,14 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills an empty store from the source's snapshot. A watch of the same member begins before the
- * snapshot and keeps the later events, because a compaction could overtake a long import. Used by
- * the thread that starts the server.
+ * Performs the initial copy, which loads the source's snapshot into an empty store. A watch on the
+ * same member is opened before the snapshot and buffers the later events, because the source could
+ * compact them during a long import. Used by the thread that starts the server.
  */
 public final class FirstCopy implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FirstCopy.class);
 
-  /** Time between two log lines about the progress, or about a source that doesn't answer. */
+  /** The minimum interval between log lines about progress or about an unresponsive source. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
   private final List<URI> urls;
@@ -56,9 +56,9 @@ public final class FirstCopy implements AutoCloseable {
   private @Nullable String comparison;
 
   /**
-   * Prepares a copy.
+   * Prepares the initial copy.
    *
-   * @param stopAsked aborts the copy
+   * @param stopAsked aborts the copy when it completes
    */
   public FirstCopy(FollowConfig config, StoreConfig store, CompletableFuture<Void> stopAsked) {
     this(config.urls(), config::connect, store, stopAsked);
@@ -75,16 +75,18 @@ public final class FirstCopy implements AutoCloseable {
     this.stopAsked = stopAsked;
   }
 
-  /** The part of the copy that is done, from 0 to 1. Any thread. */
+  /**
+   * Returns the fraction of the copy that is complete, from 0 to 1. May be called from any thread.
+   */
   public double done() {
     return done;
   }
 
   /**
-   * Copies the source, unless another instance is first.
+   * Copies the source, unless another instance does so first.
    *
-   * @return false if no member answers; the caller tries again
-   * @throws StartException for a source that Rowan can't follow, or if the copy fails
+   * @return false if no member responds, in which case the caller should retry
+   * @throws StartException if Rowan can't follow this source, or if the copy fails
    */
   public boolean attempt(Endpoint target) throws LogException, StartException {
     done = 0;
@@ -116,7 +118,7 @@ public final class FirstCopy implements AutoCloseable {
     }
   }
 
-  /** Checks the members that answer. */
+  /** Checks each member, and returns the status of every member that responds. */
   private Map<Member, StatusResponse> answering(List<Member> members) throws CommandException {
     Map<Member, StatusResponse> answering = new LinkedHashMap<>();
     List<String> errors = new ArrayList<>();
@@ -154,7 +156,7 @@ public final class FirstCopy implements AutoCloseable {
             SourceChecks.longerTransactions(member, store.limits()))
         .filter(Objects::nonNull)
         .forEach(problem ->
-            log.atWarn().addKeyValue("problem", problem).log("the source has higher limits"));
+            log.atWarn().addKeyValue("problem", problem).log("the source has higher request limits than Rowan"));
     ResponseHeader header = status.getHeader();
     Ownership ownership =
         Ownership.newBuilder()
@@ -177,16 +179,16 @@ public final class FirstCopy implements AutoCloseable {
           .log("copied the source");
       comparison = imported.isVerified() ? imported.note() : null;
       if (imported.report().head().revision() < header.getRevision()) {
-        close(); // behind a load balancer, the snapshot may come from a member that lags
+        close(); // Behind a load balancer, the snapshot may come from a lagging member.
       }
     } catch (CancellationException e) {
-      throw new CommandException("asked to stop during the first copy", e);
+      throw new CommandException("shutdown was requested during the initial copy", e);
     } catch (CommandException e) {
       close();
       if (!isOvertaken(target, e)) {
         throw e;
       }
-      log.atInfo().addKeyValue("error", e.getMessage()).log("another instance serves the copy");
+      log.atInfo().addKeyValue("error", e.getMessage()).log("another instance has already copied the source");
     } finally {
       copying.complete(null);
     }
@@ -199,8 +201,8 @@ public final class FirstCopy implements AutoCloseable {
   }
 
   /**
-   * Whether a copy failed because of another instance. That one has committed its own copy first,
-   * or has appended to this one while it was verified.
+   * Returns whether the copy failed because of another instance, which either committed its own
+   * copy first or appended to this copy while it was being verified.
    */
   private static boolean isOvertaken(Endpoint target, CommandException failure)
       throws LogException {
@@ -217,16 +219,22 @@ public final class FirstCopy implements AutoCloseable {
     }
     done = all <= 0 ? 0 : Math.min(1, (double) part / all);
     if (logged.passes()) {
-      log.atInfo().addKeyValue("percent", (int) (100 * done)).log("the first copy goes on");
+      log.atInfo().addKeyValue("percent", (int) (100 * done)).log("the initial copy is in progress");
     }
   }
 
-  /** How the source has confirmed the copy; null if it hasn't, or this process made no copy. */
+  /**
+   * Returns a description of how the copy was verified against the source, or null if it wasn't
+   * verified or this process made no copy.
+   */
   public @Nullable String comparison() {
     return comparison;
   }
 
-  /** Hands over the watch that ran during the copy; null if this process made no copy. */
+  /**
+   * Hands over the watch that was opened during the copy. Returns null if this process made no
+   * copy.
+   */
   public @Nullable SourceWatch takeWatch() {
     SourceWatch taken = watch;
     watch = null;

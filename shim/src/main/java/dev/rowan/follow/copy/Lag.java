@@ -7,15 +7,18 @@ import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /**
- * How far the copy is behind the source. Each question for the source's revision is a sample. The
- * lag in time is the age of the oldest sample that the copy hasn't reached, or that has no answer.
- * Safe for any thread.
+ * Tracks how far the mirror lags behind the source. Each poll of the source's revision is a sample.
+ * The time lag is the age of the oldest sample that the mirror hasn't reached, or that hasn't
+ * received a response. Thread-safe.
  */
 public final class Lag {
-  /** Samples that are kept. With more, the lag is overstated until the copy has caught up. */
+  /**
+   * The maximum number of samples. Beyond this limit, the lag is overstated until the mirror has
+   * caught up.
+   */
   private static final int SAMPLES_MAX = 4096;
 
-  /** Shortest time between two samples. */
+  /** The minimum interval between samples. */
   private static final Duration RESOLUTION = Duration.ofMillis(100);
 
   private final LongSupplier copied;
@@ -28,16 +31,16 @@ public final class Lag {
   private record Sample(long nanos, long revision) {}
 
   /**
-   * Makes a lag of nothing.
+   * Creates a tracker with zero lag.
    *
-   * @param copied supplies the copy's revision
+   * @param copied supplies the mirror's current revision
    */
   public Lag(LongSupplier copied, LongSupplier nanoTime) {
     this.copied = copied;
     this.nanoTime = nanoTime;
   }
 
-  /** A question is sent. After one without an answer, the earlier time still counts. */
+  /** Records that a poll was sent. If an earlier poll got no response, its timestamp is kept. */
   synchronized void asked() {
     if (askedNanos.isEmpty()) {
       askedNanos = OptionalLong.of(nanoTime.getAsLong());
@@ -58,7 +61,7 @@ public final class Lag {
     samples.add(new Sample(asked, revision));
   }
 
-  /** The store doesn't follow. */
+  /** Resets the lag when the store isn't following a source. */
   synchronized void clear() {
     samples.clear();
     sourceRevision = 0;
@@ -73,7 +76,9 @@ public final class Lag {
     }
   }
 
-  /** Revisions of the source's last answer that the copy lacks. */
+  /**
+   * Returns the number of revisions that the mirror is missing, as of the source's last response.
+   */
   public synchronized long revisions() {
     return Math.max(0, sourceRevision - copied.getAsLong());
   }
@@ -85,17 +90,17 @@ public final class Lag {
         now - (samples.isEmpty() ? askedNanos.orElse(now) : samples.getFirst().nanos));
   }
 
-  /** How long the oldest question has been without an answer. */
+  /** Returns how long the oldest outstanding poll has been waiting for a response. */
   synchronized Duration unanswered() {
     long now = nanoTime.getAsLong();
     return Duration.ofNanos(now - askedNanos.orElse(now));
   }
 
-  /** Says what the source answered last. */
+  /** Describes the source's last response, for display to the operator. */
   public synchronized String lastAnswer() {
     return answeredNanos.isEmpty()
-        ? "The source has not answered since this server started"
-        : "The source last answered %d s ago, at revision %d"
+        ? "The source has not responded since this server started"
+        : "The source last responded %d s ago, at revision %d"
             .formatted(
                 Duration.ofNanos(nanoTime.getAsLong() - answeredNanos.getAsLong()).toSeconds(),
                 sourceRevision);

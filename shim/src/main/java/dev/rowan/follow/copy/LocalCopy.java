@@ -27,8 +27,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store as a follower uses it: its ownership, its commands, and waits for its revisions. Any
- * thread. Dependent stages of the futures must not block.
+ * The mirror's interface to its local store: it reads the ownership, submits commands, and waits
+ * for revisions. Thread-safe. Dependent stages of the returned futures must not block.
  */
 public final class LocalCopy {
   public final Store store;
@@ -49,12 +49,17 @@ public final class LocalCopy {
     this.timing = timing;
   }
 
-  /** The ownership as this instance knows it. Another instance may have changed it. */
+  /**
+   * Returns the ownership as known to this instance. Another instance may have changed it since.
+   */
   public Ownership ownership() {
     return replica.ownership();
   }
 
-  /** The ownership, with every change that any instance had stored before this call. */
+  /**
+   * Returns the ownership from a linearizable read, which includes every change that any instance
+   * committed before this call.
+   */
   public CompletableFuture<Ownership> confirmed() {
     var ownership = new CompletableFuture<Ownership>();
     store.whenCurrent(
@@ -72,10 +77,12 @@ public final class LocalCopy {
   }
 
   /**
-   * Waits for a revision of the source. After a takeover, it waits only for those that were taken.
+   * Waits until the store has reached a revision of the source. If a takeover happens, the wait is
+   * limited to the revisions that were taken over.
    *
-   * @param under the ownership under which the source had the revision
-   * @return fails with OWNER_CHANGED if the copy is overtaken before it has the revision
+   * @param under the ownership that was in effect when the source had the revision
+   * @return a future that fails with OWNER_CHANGED if the source is compacted past the mirror
+   *     before the mirror reaches the revision
    */
   public CompletableFuture<Void> reach(Ownership under, long revision) {
     var waiter =
@@ -96,7 +103,7 @@ public final class LocalCopy {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Waits for the revision, and repeats the compaction. */
+  /** Waits for the position's revision, and then applies the source's compaction locally. */
   public CompletableFuture<Void> reach(Ownership under, Member.Position position) {
     return reach(under, position.revision())
         .thenCompose(_ ->
@@ -114,7 +121,7 @@ public final class LocalCopy {
     return revision() >= awaited;
   }
 
-  /** Ends the waits that the store's view satisfies. */
+  /** Completes the waiters whose revision the store has now reached. */
   public void published() {
     List<Waiter> reached = new ArrayList<>();
     List<Waiter> overtaken = new ArrayList<>();
@@ -132,7 +139,7 @@ public final class LocalCopy {
         waiter -> waiter.reached.completeExceptionally(EtcdError.OWNER_CHANGED.exception()));
   }
 
-  /** Ends the waits that have timed out, as {@link Deadlines.WaitingCalls}. */
+  /** Fails the waiters whose deadline has passed. Implements {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     List<Waiter> late;
     synchronized (waiters) {
@@ -144,7 +151,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Copies leases or a compaction. After a takeover it does nothing: the switch has copied them.
+   * Copies lease changes or a compaction from the source. Does nothing after a takeover, because
+   * the switch has already copied them.
    */
   public CompletableFuture<Void> copy(
       Ownership under, Map<Long, Long> granted, Set<Long> ended, long compactRevision) {
@@ -158,15 +166,18 @@ public final class LocalCopy {
         });
   }
 
-  /** Carries out a command of the server itself. Blocks, and throws the rejection. */
+  /**
+   * Executes an internal command and blocks until it completes. Throws if the command is rejected.
+   */
   public <R> R run(Command<R> command) throws InterruptedException {
     return Calls.await(store.submit(command));
   }
 
   /**
-   * Changes what the ownership says about the source. Blocks.
+   * Updates the information about the source that is stored in the ownership. Blocks until the
+   * update is committed.
    *
-   * @return false if it was no longer {@code seen}, or a switch is running
+   * @return false if the ownership was no longer {@code seen}, or a switch is in progress
    */
   boolean update(Ownership seen, UnaryOperator<Ownership.Builder> change)
       throws InterruptedException {
@@ -184,12 +195,17 @@ public final class LocalCopy {
     }
   }
 
-  /** Stores a note for the other instances, or removes it. Blocks. */
+  /**
+   * Stores a meta row for all instances to see, or deletes it if the content is null. Blocks until
+   * the change is committed.
+   */
   public void note(ByteString id, @Nullable ByteString content) throws InterruptedException {
     var _ = run(new Command.PutMeta(new MetaRow(FollowRows.BUCKET, id, content)));
   }
 
-  /** Sets or removes the mark by which older versions reject the store. Blocks. */
+  /**
+   * Sets or clears the marker that makes older versions refuse to open the store. This call blocks.
+   */
   public void mark(boolean follower) throws InterruptedException {
     try {
       replica.mark(follower);

@@ -13,21 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a step on a thread of its own. If the source or the database fails, it logs the outage
- * and tries again. Any other failure ends the server. Any thread.
+ * Runs a step repeatedly on a dedicated thread. If the source or the database fails, the loop logs
+ * the outage and retries. Any other failure stops the server. Thread-safe.
  */
 public final class Loop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Loop.class);
 
-  /** Time between two log lines of one outage. */
+  /** The minimum interval between log lines about the same outage. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
-  /** How long a stop waits for the step. */
+  /** How long shutdown waits for the current step to finish. */
   private static final Duration STOP_MAX = Duration.ofSeconds(1);
 
-  /** One round of work, which may block. */
+  /** One iteration of the loop's work, which may block. */
   public interface Step {
-    /** Returns the pause until the next round. */
+    /** Runs one iteration, and returns the delay until the next one. */
     Duration run() throws InterruptedException;
   }
 
@@ -40,9 +40,9 @@ public final class Loop implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Makes a loop that is not started yet.
+   * Creates a loop without starting it.
    *
-   * @param task names the thread, and its failures in the log
+   * @param task the name used for the thread and in log lines about failures
    */
   public Loop(String task, Host host, Duration retry) {
     this.task = task;
@@ -57,7 +57,7 @@ public final class Loop implements AutoCloseable {
     started.start();
   }
 
-  /** Ends the pause after a step that succeeded. */
+  /** Cuts short the delay that follows a successful step. */
   public void wake() {
     if (wakeups.availablePermits() == 0) {
       wakeups.release();
@@ -70,7 +70,7 @@ public final class Loop implements AutoCloseable {
         runOnce(step);
       }
     } catch (InterruptedException e) {
-      // close() asks to stop.
+      // The interrupt comes from close(), so the thread exits.
     } catch (RuntimeException | Error e) {
       if (!stopping) {
         host.failed().accept(e);

@@ -31,23 +31,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a copy up to date after the source was compacted past it. It adds the difference to a new
- * snapshot in one transaction, so the copy always has a state that the source once had. Runs on the
- * thread of the {@link EventCopier}.
+ * Brings a mirror up to date after the source has been compacted past it. The difference between
+ * the mirror and a new snapshot is applied in one transaction, so the mirror is always in a state
+ * that the source once had. Runs on the thread of the {@link EventCopier}.
  */
 public final class Recopy {
   private static final Logger log = LoggerFactory.getLogger(Recopy.class);
 
-  /** Longest pause after a failure, in comparisons of the leases: five minutes. */
+  /**
+   * The maximum backoff after a failure, as a multiple of the lease comparison interval. This
+   * amounts to five minutes.
+   */
   private static final int PAUSE_COMPARES_MAX = 30;
 
-  /** An instance that doesn't lead leaves the work to the leader for so many comparisons. */
+  /**
+   * The number of comparison intervals for which a non-leader instance leaves the recopy to the
+   * leader.
+   */
   private static final int LEADER_COMPARES = 6;
 
-  /** Attempts with one snapshot. Each batch of another instance spoils one. */
+  /**
+   * The maximum number of attempts to write one snapshot. Any batch that another instance appends
+   * makes the current attempt fail.
+   */
   private static final int WRITES_MAX = 5;
 
-  /** Gaps that are told apart. Older ones are merged. */
+  /** The maximum number of gaps that are recorded individually. Older gaps are merged. */
   private static final int GAPS_MAX = 100;
 
   private final LocalCopy copy;
@@ -56,7 +65,7 @@ public final class Recopy {
   private final Path directory;
   private final AtomicLong finished = new AtomicLong();
 
-  /** The compaction that was last seen, and when. */
+  /** The source's last observed compact revision, and the time at which it was observed. */
   private long overtakenAt;
 
   private long noticedNanos;
@@ -64,9 +73,9 @@ public final class Recopy {
   private volatile Duration pause = Duration.ZERO;
 
   /**
-   * Prepares for new copies.
+   * Creates an object that recopies the source when needed.
    *
-   * @param directory for snapshots, and for events that wait
+   * @param directory the directory for snapshots and buffered events
    */
   public Recopy(LocalCopy copy, Source source, Timing timing, Path directory) {
     this.copy = copy;
@@ -80,21 +89,24 @@ public final class Recopy {
   }
 
   /**
-   * Whether a copy is needed, and an attempt has failed. Watches get no events then. Any thread.
+   * Returns whether a recopy is needed and the last attempt failed, in which case watches receive
+   * no events. May be called from any thread.
    */
   public boolean isFailing() {
     return pause.isPositive() && copy.revision() < copy.ownership().getOvertakenAt();
   }
 
-  /** How many copies this process has made. Any thread. */
+  /**
+   * Returns the number of recopies that this process has completed. May be called from any thread.
+   */
   public long finished() {
     return finished.get();
   }
 
   /**
-   * Copies the source if that is due. Blocks.
+   * Recopies the source if an attempt is due, and blocks until the attempt finishes.
    *
-   * @return a watch with the events since the snapshot; null if there is none
+   * @return a watch that delivers the events after the snapshot, or null if there is no such watch
    */
   @Nullable SourceWatch attempt(Ownership ownership) throws InterruptedException {
     Member inUse = source.ready(ownership);
@@ -148,7 +160,10 @@ public final class Recopy {
             || now - noticedNanos > LEADER_COMPARES * timing.compare().toNanos());
   }
 
-  /** The watch begins before the snapshot, because another compaction could overtake the import. */
+  /**
+   * Downloads and applies a snapshot. The watch is opened before the snapshot, because the source
+   * could be compacted again during the import.
+   */
   private @Nullable SourceWatch copyFrom(Member member)
       throws IOException,
           CommandException,
@@ -157,15 +172,17 @@ public final class Recopy {
           InterruptedException {
     StatusResponse status = member.status();
     long missed = member.checked(status.getHeader()).getRevision() - copy.revision();
-    // Each revision of etcd takes an entry of its log, except those that a restore skips. A proxy,
-    // which lists no members, may hide a Rowan.
+    // In etcd, every revision needs a Raft log entry, except for revisions skipped by a restore.
+    // The check doesn't apply to a proxy, which lists no members and may have a Rowan server behind
+    // it.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
-          "the source is %d revisions ahead of the copy, and its log has had only %d entries"
+          ("the source is %d revisions ahead of the mirror, but its Raft log has had only "
+              + "%d entries")
               .formatted(missed, status.getRaftIndex()));
     }
     long bytes = status.getDbSize();
-    // SQLite holds the new rows twice for a moment: in its write-ahead log, and in the file.
+    // SQLite briefly stores the new rows twice: in its write-ahead log and in the database file.
     long growth = Math.max(0, status.getDbSizeInUse() - copy.store.bytesInUse());
     TempFile.checkSpace(directory, bytes + (copy.store.isShared() ? 0 : 2 * growth));
     long watchedAfter = member.revision();
@@ -177,10 +194,10 @@ public final class Recopy {
           .addKeyValue("bytes", bytes)
           .log("copying the source again");
       if (!LiveImport.download(member.etcd, snapshot, Progress.IGNORED, () -> hasFailed(member))) {
-        throw new CommandException(member + " denies a snapshot");
+        throw new CommandException(member + " denies permission to take a snapshot");
       }
       write(snapshot, "the snapshot of " + member);
-      // Behind a load balancer, the snapshot may come from a member that lags.
+      // Behind a load balancer, the snapshot may come from a lagging member.
       kept = copy.revision() >= watchedAfter ? watch : null;
       return kept;
     } finally {
@@ -190,7 +207,10 @@ public final class Recopy {
     }
   }
 
-  /** Whether another connection serves, while the snapshot's leads elsewhere or doesn't answer. */
+  /**
+   * Returns whether the download should be abandoned: another connection is working, while the
+   * snapshot's connection leads to a different member or doesn't respond.
+   */
   private boolean hasFailed(Member member) {
     Member inUse = source.ready(copy.ownership());
     return inUse != null && (!inUse.url().equals(member.url()) || !member.answers().join());
@@ -206,7 +226,7 @@ public final class Recopy {
       Ownership now = Calls.await(copy.confirmed());
       StoreView view = copy.store.view();
       if (view.revision() >= now.getOvertakenAt()) {
-        return; // another instance was first
+        return; // Another instance finished the recopy first.
       }
       SnapshotDelta delta = SnapshotDelta.between(view, snapshot.channel(), name);
       List<MetaRow> notes = List.of(gapsWith(delta), CopyCheck.UNVERIFIED);

@@ -21,15 +21,24 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses a source that Rowan cannot follow or take over from, and names the way round. Blocks. */
+/**
+ * Checks that Rowan can follow and take over from a source, and suggests a remedy if it can't. All
+ * methods block.
+ */
 public final class SourceChecks {
-  /** Earlier versions can't say whether they authenticate their clients. */
+  /** Matches etcd versions before 3.5, which can't report whether authentication is enabled. */
   private static final Pattern TOO_OLD = Pattern.compile("([0-2]\\.|3\\.[0-4]\\.).*");
 
-  /** Time for a request that tests a limit, which may be megabytes over a slow link. */
+  /**
+   * The timeout for a request that probes a limit, which may have to send megabytes over a slow
+   * link.
+   */
   private static final Duration PROBE_MAX = Duration.ofMinutes(1);
 
-  /** Larger limits of Rowan aren't compared, because the request would burden the source. */
+  /**
+   * If Rowan's limits exceed these values, they aren't compared with the source's, because the
+   * probe would put too much load on the source.
+   */
   private static final int PROBED_BYTES_MAX = 32 << 20;
 
   private static final int PROBED_OPS_MAX = 100_000;
@@ -37,7 +46,7 @@ public final class SourceChecks {
   private SourceChecks() {}
 
   /**
-   * Checks the version, the authentication, the ownership and the size. Returns the member's
+   * Checks the source's version, authentication, ownership and size, and returns the member's
    * status.
    */
   public static StatusResponse checkServable(Member member, long quotaBytes)
@@ -68,8 +77,8 @@ public final class SourceChecks {
     }
     if (quotaBytes >= 0 && status.getDbSizeInUse() > quotaBytes) {
       throw new CommandException(
-          ("%s holds %d bytes, and Rowan's quota is %d. Raise Rowan's --quota-backend-bytes, or"
-                  + " compact the source")
+          ("%s contains %d bytes, but Rowan's quota is %d. Raise Rowan's "
+              + "--quota-backend-bytes, or compact the source")
               .formatted(member, status.getDbSizeInUse(), quotaBytes));
     }
     return status;
@@ -78,9 +87,10 @@ public final class SourceChecks {
   private static CommandException authenticationIsOn(Member member) {
     return new CommandException(
         member
-            + " has authentication on, and a relayed write would lose its user. Run etcdctl auth"
-            + " disable there, and etcdctl auth enable at Rowan after the switch: users and roles"
-            + " are copied. Or stop the clients and use rowan import");
+            + " has authentication on, and a relayed write would lose its user identity. "
+                + "Run etcdctl auth disable there, and run etcdctl auth enable on Rowan after "
+                + "the switch; users and roles are copied. Or stop the clients and use rowan "
+                + "import");
   }
 
   static boolean authenticates(Member member) {
@@ -95,25 +105,30 @@ public final class SourceChecks {
   }
 
   /**
-   * Refuses a first copy that the local disk has no space for, before the source is asked for it.
+   * Checks that the local disk has enough space for the initial copy, before a snapshot is
+   * requested from the source.
    */
   static void checkSpace(StatusResponse status, Endpoint target) throws CommandException {
-    // SQLite holds the rows twice for a moment: in its write-ahead log, and in the file.
+    // SQLite briefly stores the rows twice: in its write-ahead log and in the database file.
     long storeBytes = target instanceof Endpoint.Sqlite ? 2 * status.getDbSizeInUse() : 0;
     try {
       TempFile.checkSpace(TempFile.existing(target.spoolFolder()), status.getDbSize() + storeBytes);
     } catch (IOException e) {
       throw new CommandException(
-          ("no space for the first copy: %s. The source's snapshot has %d bytes. Enlarge the volume,"
-                  + " or compact and defragment the source")
+          ("no space for the initial copy: %s. The source's snapshot has %d bytes. Enlarge"
+              + " the volume, or compact and defragment the source")
               .formatted(e.getMessage(), status.getDbSize()),
           e);
     }
   }
 
-  /** Describes the problem if the source accepts larger requests than Rowan; else null. */
+  /**
+   * Returns a description of the problem if the source accepts larger requests than Rowan, or null
+   * otherwise.
+   */
   public static @Nullable String largerRequests(Member member, RequestChecks limits) {
-    // The probe has some more bytes than its value, so equal limits reject it.
+    // The probe request is a few bytes larger than its value, so a source with the same limit
+    // rejects it.
     return limits.requestBytesMax() <= PROBED_BYTES_MAX
             && member.within(PROBE_MAX).acceptsBytes(limits.requestBytesMax())
         ? ("%s accepts requests of more than %d bytes, which Rowan rejects. Give Rowan the source's"
@@ -122,7 +137,10 @@ public final class SourceChecks {
         : null;
   }
 
-  /** Describes the problem if the source accepts longer transactions than Rowan; else null. */
+  /**
+   * Returns a description of the problem if the source accepts transactions with more operations
+   * than Rowan does, or null otherwise.
+   */
   public static @Nullable String longerTransactions(Member member, RequestChecks limits) {
     return limits.txnOpsMax() <= PROBED_OPS_MAX
             && member.within(PROBE_MAX).acceptsOperations(limits.txnOpsMax() + 1)
@@ -132,13 +150,14 @@ public final class SourceChecks {
         : null;
   }
 
-  /** Refuses any alarm, except the fences that belong to an ownership. */
+  /** Fails if the source has any alarm other than a fence that belongs to the given ownership. */
   public static void checkAlarms(Member member, Ownership own) throws CommandException {
     for (AlarmMember alarm : member.alarms()) {
       if (own.getPhase() == Ownership.Phase.FROZEN && alarm.getMemberID() == own.getFence()) {
         throw new CommandException(
             member
-                + " is the former source, with this store's fence. Restore Rowan's snapshot into a new etcd, and name that");
+                + " is the former source, which this store has fenced. Restore Rowan's "
+                    + "snapshot into a new etcd cluster, and specify that cluster");
       }
       boolean ownFence =
           own.getPhase() == Ownership.Phase.SWITCHING && alarm.getMemberID() == own.getFence();
@@ -156,7 +175,10 @@ public final class SourceChecks {
     }
   }
 
-  /** Refuses users and roles that differ from the copy's. Their changes have no events. */
+  /**
+   * Fails if the source's users and roles differ from the mirror's. Changes to them produce no
+   * watch events, so they aren't mirrored.
+   */
   public static void checkUsers(Member member, LocalCopy copy)
       throws CommandException, InterruptedException {
     AuthStatusResponse there = member.auth();

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps track of a source that the store follows: its alarms, members, leases and authentication.
- * It also lifts the fences of abandoned switches, and notes when a new copy has caught up. {@link
- * #step} runs on the thread {@code rowan-follow-source}.
+ * Tracks the source's alarms, members, leases and authentication while the store follows it. This
+ * class also lifts the fences of abandoned switches, and records when the mirror has caught up
+ * after a recopy. {@link #step} runs on the thread {@code rowan-follow-source}.
  */
 public final class SourceKeeper {
   private static final Logger log = LoggerFactory.getLogger(SourceKeeper.class);
@@ -32,7 +32,7 @@ public final class SourceKeeper {
   private final Loop loop;
   private Deadline nextComparison;
 
-  /** The member that last listed the others. */
+  /** The member from which the member list was last fetched. */
   private @Nullable Member listed;
 
   private volatile List<AlarmMember> foreignAlarms = List.of();
@@ -46,17 +46,23 @@ public final class SourceKeeper {
     nextComparison = timing.clock().after(Duration.ZERO);
   }
 
-  /** Looks at the source's alarms soon. Any thread. */
+  /** Requests a prompt check of the source's alarms. May be called from any thread. */
   public void wake() {
     loop.wake();
   }
 
-  /** The source's alarms at the last look, without the fences of this store. Any thread. */
+  /**
+   * Returns the source's alarms as of the last check, excluding this store's own fences. May be
+   * called from any thread.
+   */
   public List<AlarmMember> alarms() {
     return FollowRows.follows(copy.ownership()) ? foreignAlarms : List.of();
   }
 
-  /** Whether the source had an alarm CORRUPT that is no fence of this store. Any thread. */
+  /**
+   * Returns whether the last check found a CORRUPT alarm that isn't one of this store's fences. May
+   * be called from any thread.
+   */
   public boolean isAlarmedByOthers() {
     return hasCorrupt(alarms());
   }
@@ -77,10 +83,12 @@ public final class SourceKeeper {
     }
     boolean due = member != listed || nextComparison.hasPassed();
     if (due || ownership.getSourceAuthenticates()) {
-      // A client certificate that names a user lets every other call succeed.
+      // Authentication has to be checked explicitly, because all other calls succeed if the client
+      // certificate identifies a user.
       noteAuthentication(copy, ownership, SourceChecks.authenticates(member));
     }
-    // The status names the alarms too, and costs the source no write.
+    // The status is checked first because it also reports alarms and, unlike listing them, causes
+    // no write on the source.
     foreignAlarms = member.status().getErrorsCount() > 0 ? disarmAbandoned(member) : List.of();
     if (due) {
       learnMembers(member, ownership);
@@ -96,7 +104,10 @@ public final class SourceKeeper {
     return timing.poll();
   }
 
-  /** Stores whether the source has authentication on, if that has changed. Blocks. */
+  /**
+   * Records whether the source has authentication enabled, if that has changed. Blocks until the
+   * change is committed.
+   */
   static void noteAuthentication(LocalCopy copy, Ownership seen, boolean on)
       throws InterruptedException {
     if (seen.getSourceAuthenticates() == on
@@ -108,11 +119,14 @@ public final class SourceKeeper {
           "the source has authentication on, so the copy is not served. Point the clients at the"
               + " source, or run etcdctl auth disable there");
     } else {
-      log.info("the source has authentication off again, and the copy is served");
+      log.info("authentication is disabled on the source again; the mirror has resumed serving");
     }
   }
 
-  /** A proxy lists no members, which doesn't prove that the known ones are gone. */
+  /**
+   * Updates the stored list of the source's members. An empty list is ignored, because a proxy
+   * reports no members even though the known ones may still exist.
+   */
   private void learnMembers(Member member, Ownership seen) throws InterruptedException {
     List<SourceMember> members = member.members();
     if (!members.isEmpty()
@@ -125,16 +139,17 @@ public final class SourceKeeper {
   }
 
   /**
-   * Returns to normal service in two steps. First, writes wait for the copy again. Those that were
-   * acknowledged before are all in the revision that the source has afterwards.
+   * Returns to normal service after a recopy, in two steps. First, writes start waiting for the
+   * mirror again. Then the mirror catches up with the source's current revision, which includes all
+   * writes acknowledged before the first step.
    */
   private void catchUp(Member member, Ownership seen) throws InterruptedException {
     if (!FollowRows.isOvertaken(seen)) {
       Calls.await(copy.reach(seen, member.revision()));
-      // Grants and revocations have no events.
+      // Leases are copied separately because grants and revocations produce no watch events.
       new SourceLeases(copy, member).copyAll(seen, false);
       if (copy.update(seen, Ownership.Builder::clearIncomplete)) {
-        log.info("the copy has caught up, and serves the reads again");
+        log.info("the mirror has caught up and is serving reads again");
       }
     } else if (copy.revision() >= seen.getOvertakenAt()
         && lag.time().compareTo(timing.poll()) <= 0) {
@@ -143,10 +158,11 @@ public final class SourceKeeper {
   }
 
   /**
-   * Disarms the fences that the log lists as abandoned. Such a fence can't lead to a takeover any
-   * more, and each has a member id of its own. So a late disarm never lifts a newer fence.
+   * Disarms the fences that the log records as abandoned. Such a fence can no longer lead to a
+   * takeover, and each fence has its own member ID, so a delayed disarm request never lifts a newer
+   * fence.
    *
-   * @return the alarms that are not of this store
+   * @return the alarms that this store didn't raise
    */
   private List<AlarmMember> disarmAbandoned(Member member) throws InterruptedException {
     List<AlarmMember> alarms = member.alarms();

@@ -10,15 +10,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Fetches the source's leases, whose grants and revocations have no events. Blocks. */
+/**
+ * Fetches the source's leases, because grants and revocations produce no watch events. All methods
+ * block.
+ */
 public record SourceLeases(LocalCopy copy, Member member) {
   /**
-   * Up to this many leases are all fetched, because a client may have reused an id with another
-   * time to live. Of more, only unknown ones are.
+   * If the source has at most this many leases, all of them are fetched, because a client may have
+   * reused an ID with a different TTL. If it has more, only unknown leases are fetched.
    */
   private static final int ALL_MAX = 500;
 
-  /** Returns the times to live of all leases by their ids, in seconds. */
+  /** Returns the TTL of every lease in seconds, keyed by lease ID. */
   public Map<Long, Long> fetch() throws InterruptedException {
     return fetch(copy.run(new Command.ListLeases()), ALL_MAX);
   }
@@ -33,15 +36,16 @@ public record SourceLeases(LocalCopy copy, Member member) {
   }
 
   /**
-   * Makes the store's leases equal to the source's. The store's are listed first, so a lease that
-   * is granted meanwhile isn't removed.
+   * Synchronizes the store's leases with the source's. The store's leases are listed first, so that
+   * a lease granted concurrently isn't removed.
    *
-   * @param all whether to fetch each one, however many there are
+   * @param all whether to fetch every lease, regardless of how many there are
    */
   public void copyAll(Ownership under, boolean all) throws InterruptedException {
     Map<Long, Long> here = copy.run(new Command.ListLeases());
     Map<Long, Long> there = fetch(here, all ? Integer.MAX_VALUE : ALL_MAX);
-    // A lease that has ended since the list keeps its time until the deletions of its keys arrive.
+    // A lease that has expired or been revoked since it was listed keeps its TTL until the
+    // deletions of its keys arrive.
     there.replaceAll((id, ttlSeconds) ->
         ttlSeconds == Member.ENDED_TTL_SECONDS ? here.getOrDefault(id, ttlSeconds) : ttlSeconds);
     if (!there.equals(here)) {

@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the source for its revisions: for linearizable reads, and at intervals. One question serves
- * all reads that wait. The answers also choose the member in use, measure the lag, and reveal
- * compactions. {@link #step} runs on the thread {@code rowan-follow-revision}.
+ * Polls the source for its current and compact revisions, both periodically and for linearizable
+ * reads. One poll serves all pending reads. The responses are also used to choose the member to
+ * use, measure the lag, and detect compactions. {@link #step} runs on the thread {@code
+ * rowan-follow-revision}.
  */
 public final class SourcePoller {
   private static final Logger log = LoggerFactory.getLogger(SourcePoller.class);
@@ -47,10 +48,10 @@ public final class SourcePoller {
   private final Queue<WaitingRead> waiting = new ConcurrentLinkedQueue<>();
   private final Set<WaitingRead> unanswered = ConcurrentHashMap.newKeySet();
 
-  /** The source's compact revision, which the copy may not have reached. */
+  /** The source's compact revision, which the mirror may not have reached yet. */
   private long compactRevision = -1;
 
-  /** How long the last question took, with or without an answer. */
+  /** The duration of the last poll, whether or not it got a response. */
   private long tookNanos;
 
   private Deadline renewalsCheck;
@@ -71,7 +72,10 @@ public final class SourcePoller {
     nextSearch = renewalsCheck;
   }
 
-  /** Runs a read once the copy has what the source has now. Any thread; doesn't block. */
+  /**
+   * Runs a read once the mirror has caught up with the source's current revision. May be called
+   * from any thread, and doesn't block.
+   */
   public void whenCurrent(LinearizableRead read) {
     Ownership ownership = copy.ownership();
     if (!FollowRows.follows(ownership) && copy.revision() >= ownership.getTakenRevision()) {
@@ -84,7 +88,7 @@ public final class SourcePoller {
     loop.wake();
   }
 
-  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
+  /** Rejects reads whose deadline has passed. Implements {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     unanswered.removeIf(WaitingRead::claimed);
     return TimedCall.failLate(unanswered, nowNanos);
@@ -108,7 +112,8 @@ public final class SourcePoller {
       Member.Position position = ask(ownership);
       leaderless = false;
       if (copy.divergence.isNoted()) {
-        // An equal revision proves nothing until the source's events have been compared.
+        // After a divergence, equal revisions don't imply equal data, so the reads wait until the
+        // source's events have been compared.
         waiting.addAll(reads);
         return timing.retry();
       }
@@ -124,12 +129,18 @@ public final class SourcePoller {
     }
   }
 
-  /** Whether no member has answered for longer than an election takes. Any thread. */
+  /**
+   * Returns whether no member has responded for longer than a leader election takes. May be called
+   * from any thread.
+   */
   public boolean isLeaderless() {
     return leaderless;
   }
 
-  /** The timer rejects the reads if the copy isn't there in time. */
+  /**
+   * Runs the reads once the mirror has caught up. If that takes too long, the deadline timer
+   * rejects them.
+   */
   private void runAfter(CompletableFuture<Void> reached, List<WaitingRead> reads) {
     var _ =
         reached.whenComplete((_, failure) -> {
@@ -150,7 +161,7 @@ public final class SourcePoller {
     }
   }
 
-  /** Asks the member in use. If that fails, it looks for another one. */
+  /** Polls the member in use, and fails over to another member if that fails. */
   private Member.Position ask(Ownership ownership) throws InterruptedException {
     lag.asked();
     try {
@@ -162,7 +173,8 @@ public final class SourcePoller {
           if (Member.needsLogin(e)) {
             throw e;
           }
-          // Another cluster may have got the address of a replaced member.
+          // Even a response from another cluster isn't fatal here, because that cluster may have
+          // been given the address of a replaced member.
           log.atInfo()
               .addKeyValue("url", chosen)
               .addKeyValue("error", e instanceof SourceLost lost ? lost.reason : Member.describe(e))
@@ -171,7 +183,8 @@ public final class SourcePoller {
       }
       return askCandidate(ownership);
     } catch (SourceLost e) {
-      // After a takeover, the store's revisions are its own.
+      // After a takeover, the store assigns its own revisions, so a mismatch with the source is
+      // expected.
       if (Calls.await(copy.confirmed()).getTakeovers() == ownership.getTakeovers()) {
         throw e;
       }
@@ -179,7 +192,10 @@ public final class SourcePoller {
     }
   }
 
-  /** An overloaded source gets more time. Otherwise no member would ever count as serving. */
+  /**
+   * Polls a candidate member, with a longer timeout if the last poll was slow. Otherwise no member
+   * of an overloaded source would ever be considered healthy.
+   */
   private Member.Position askCandidate(Ownership ownership) throws InterruptedException {
     long answerNanos = timing.answerMax().toNanos();
     Duration atMost =
@@ -233,20 +249,24 @@ public final class SourcePoller {
     return position;
   }
 
-  /** A restored source may have reached the copy's revision again, with other writes. */
+  /**
+   * Checks that the source has the mirror's latest change, because a restored source may have
+   * reached the same revision again through different writes.
+   */
   private void checkNewestChange(Member member, long revision) {
     LogRow change;
     try {
-      // Nested transactions can change a key twice, so the watch compares a revision with more
-      // rows.
+      // Nested transactions can change a key twice, so revisions with more than one row are left
+      // for the watch to compare.
       change = copy.store.replica().onlyChange(revision);
     } catch (LogException e) {
-      log.atDebug().setCause(e).log("only the watch compares the newest revision");
+      log.atDebug().setCause(e).log("could not read the latest change; only the watch will compare it with the source");
       return;
     }
     if (change != null && !member.had(change)) {
       throw SourceLost.diverged(
-          "the source's events don't continue the copy: %s has another revision %d"
+          ("the source's events are inconsistent with the mirror: %s has different "
+              + "contents at revision %d")
               .formatted(member, revision));
     }
   }

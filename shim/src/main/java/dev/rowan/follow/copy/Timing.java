@@ -5,15 +5,16 @@ import dev.rowan.store.host.Deadline;
 import java.time.Duration;
 
 /**
- * The intervals of a follower. No decision about ownership depends on them.
+ * The intervals and timeouts of a mirror. No decision about ownership depends on them.
  *
- * @param clock the host's, which measures them
- * @param poll between two questions for the source's revision and alarms
- * @param retry before a failed step is tried again
- * @param answerMax for the source's answer to a short question, before another member is tried
- * @param switchMax until any instance abandons an unfinished switch
- * @param compare between two comparisons of the leases, and two checks of an absent former source
- * @param requestMax until a client's request fails
+ * @param clock the host's clock, which measures all of these durations
+ * @param poll the interval between polls of the source's revision and alarms
+ * @param retry the delay before a failed step is retried
+ * @param answerMax the timeout for a short call to the source, after which another member is tried
+ * @param switchMax the time after which any instance may abandon an unfinished switch
+ * @param compare the interval between comparisons of the leases, and between checks of an
+ *     unreachable former source
+ * @param requestMax the timeout for a client's request
  */
 public record Timing(
     Clock clock,
@@ -26,7 +27,10 @@ public record Timing(
 
   static final Duration ANSWER_MAX = Duration.ofSeconds(3);
 
-  /** A server's intervals. Writes that wait for an abandoned switch are still served in time. */
+  /**
+   * Returns the timing for a production server. A switch is abandoned soon enough that the writes
+   * waiting for it don't time out.
+   */
   public static Timing of(Clock clock, Duration requestMax) {
     return new Timing(
         clock,
@@ -38,12 +42,12 @@ public record Timing(
         requestMax);
   }
 
-  /** When a request that begins now fails. */
+  /** Returns the deadline for a client request that starts now. */
   public Deadline requestDeadline() {
     return clock.after(requestMax);
   }
 
-  /** When a short question that is asked now has taken too long. */
+  /** Returns the deadline for a short call to the source that starts now. */
   public Deadline answerDeadline() {
     return clock.after(answerMax);
   }

@@ -1,4 +1,4 @@
-/** Makes the copy of the source, and keeps it current. */
+/** Copies the source into the mirror, and keeps the mirror up to date. */
 @NullMarked
 package dev.rowan.follow.copy;
 

@@ -3,11 +3,11 @@ package dev.rowan.follow.source;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
-/** Waits for the calls of the source and of the store. */
+/** Waits for asynchronous calls to the source or the store. */
 public final class Calls {
   private Calls() {}
 
-  /** Blocks until a call ends, and throws its rejection. */
+  /** Blocks until a call completes, and rethrows its exception if it failed. */
   public static <R> R await(Future<R> call) throws InterruptedException {
     try {
       return call.get();

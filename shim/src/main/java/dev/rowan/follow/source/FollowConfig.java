@@ -12,11 +12,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of a follower.
+ * The settings for connecting to a mirror's source.
  *
- * @param urls client URLs of the source's members; at least one
- * @param caCert the CA certificates to trust; null for those that Java trusts
- * @param cert the client certificate, which needs {@code key}; null for none
+ * @param urls the client URLs of the source's members; at least one
+ * @param caCert the CA certificates to trust, or null to use Java's default trust store
+ * @param cert the client certificate, which requires {@code key}, or null for none
  */
 public record FollowConfig(
     List<URI> urls, @Nullable Path caCert, @Nullable Path cert, @Nullable Path key) {
@@ -24,7 +24,7 @@ public record FollowConfig(
     urls = List.copyOf(urls);
   }
 
-  /** Whether a text is a member's URL: a scheme, a host and a port. */
+  /** Returns whether a string is a valid member URL, consisting of a scheme, a host and a port. */
   public static boolean isUrl(String text) {
     try {
       HostPort address = HostPort.find(new URI(text));
@@ -34,7 +34,7 @@ public record FollowConfig(
     }
   }
 
-  /** Prepares a connection, and reads the certificates for it. */
+  /** Creates a connection to a URL, reading the certificate files that it needs. */
   public LiveEtcd connect(URI url) throws CommandException {
     return LiveEtcd.connect(new LiveSource(url, caCert, cert, key, null, ByteString.EMPTY));
   }

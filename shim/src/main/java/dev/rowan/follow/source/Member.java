@@ -73,28 +73,31 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The calls to one member of the source. They block, and throw {@link StatusRuntimeException},
- * unless a method says otherwise. Any thread.
+ * A client for one member of the source. Unless documented otherwise, its methods block and throw
+ * {@link StatusRuntimeException} on failure. Thread-safe.
  */
 public final class Member implements AutoCloseable {
-  /** The cluster id of a source that isn't known yet. */
+  /** The cluster ID to use while the source's ID isn't known yet. */
   public static final long ANY_CLUSTER = 0;
 
-  /** With this first key and this end, a range has all keys. */
+  /** The zero byte. A range that uses it as both key and range end covers all keys. */
   public static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
   /**
-   * The time to live, in seconds, of a lease that had ended when it was fetched. The deletions of
-   * its keys are then among the events.
+   * The TTL in seconds that is assigned to a lease which no longer existed when it was fetched. The
+   * deletions of its keys will arrive as watch events.
    */
   public static final long ENDED_TTL_SECONDS = 1;
 
-  /** Leases that are fetched at a time. */
+  /** The maximum number of leases that are fetched concurrently. */
   public static final int LEASES_AT_ONCE = 200;
 
   private static final int FINGERPRINT_KEYS = 100;
 
-  /** A larger value might not arrive in time over a slow link. */
+  /**
+   * The maximum size of a value that is fetched for comparison. A larger value might not arrive in
+   * time over a slow link.
+   */
   private static final int COMPARED_BYTES_MAX = 64 << 10;
 
   public final LiveEtcd etcd;
@@ -102,10 +105,13 @@ public final class Member implements AutoCloseable {
   private final Duration answerMax;
   private final Renewals renewals;
 
-  /** The source's revisions at one moment. */
+  /** The source's current revision and compact revision at one point in time. */
   public record Position(long revision, long compactRevision) {}
 
-  /** A connection leads to another cluster. Other connections may still lead to the source. */
+  /**
+   * Indicates that a connection reached a different cluster. Other connections may still reach the
+   * source.
+   */
   public static final class OtherCluster extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -114,7 +120,7 @@ public final class Member implements AutoCloseable {
     }
   }
 
-  /** A member with a single connection. */
+  /** Creates a client that uses a single connection for all calls, including renewals. */
   public Member(LiveEtcd etcd, long clusterId, Duration answerMax) {
     this(etcd, clusterId, answerMax, new Renewals(() -> etcd, etcd));
   }
@@ -126,7 +132,7 @@ public final class Member implements AutoCloseable {
     this.answerMax = answerMax;
   }
 
-  /** The same connection, with another time for each answer. */
+  /** Returns a client that shares this connection but has a different timeout for each call. */
   public Member within(Duration time) {
     return new Member(etcd, clusterId, time, renewals);
   }
@@ -135,7 +141,10 @@ public final class Member implements AutoCloseable {
     return etcd.toString();
   }
 
-  /** A channel whose calls fail, and whose watches end, if the member has no leader. */
+  /**
+   * Returns a channel whose calls fail, and whose watches are terminated, if the member has no
+   * leader.
+   */
   Channel led() {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -147,29 +156,36 @@ public final class Member implements AutoCloseable {
     return stub.apply(led()).withDeadlineAfter(answerMax.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Whether a response comes from the expected cluster. */
+  /** Returns whether a response comes from the expected cluster. */
   public boolean isOfSource(ResponseHeader header) {
     return clusterId == ANY_CLUSTER || header.getClusterId() == clusterId;
   }
 
-  /** Throws {@link OtherCluster} for a response of another cluster. */
+  /**
+   * Returns the header, or throws {@link OtherCluster} if the response comes from a different
+   * cluster.
+   */
   public ResponseHeader checked(ResponseHeader header) {
     if (!isOfSource(header)) {
       throw new OtherCluster(
-          "%s is a member of cluster %x, and this store is a copy of cluster %x"
+          "%s is a member of cluster %x, but this store is a mirror of cluster %x"
               .formatted(this, header.getClusterId(), clusterId));
     }
     return header;
   }
 
-  /** Reads the source's newest revision. The member has applied every earlier write then. */
+  /**
+   * Reads the source's current revision. The read is linearizable, so the member has applied all
+   * earlier writes by the time it returns.
+   */
   public long revision() {
     return read(0, false).getRevision();
   }
 
   /**
-   * Reads the source's revisions, linearizably. Compactions have no event. So this reads at the
-   * known compact revision, and searches the new one if that fails.
+   * Reads the source's current and compact revisions linearizably. Because compactions produce no
+   * watch event, this reads at the known compact revision, and searches for the new one if that
+   * read fails.
    */
   public Position position(long knownCompactRevision) {
     for (long compactRevision = knownCompactRevision; ; ) {
@@ -189,9 +205,9 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * A binary search. Its reads are serializable: each other one would wait for the source's log.
-   * The newest revision is not read that way, because etcd's gRPC proxy would answer from its
-   * cache.
+   * Finds the new compact revision by binary search. The reads are serializable, because each
+   * linearizable read would wait for the source's Raft log. The current revision is not read that
+   * way, because etcd's gRPC proxy would serve the read from its cache.
    */
   private long oldestAfter(long compacted) {
     long gone = compacted;
@@ -226,7 +242,10 @@ public final class Member implements AutoCloseable {
     return checked(soon(KVGrpc::newBlockingStub).range(request).getHeader());
   }
 
-  /** Whether the source had this change of a key. True if it was compacted meanwhile. */
+  /**
+   * Returns whether the source has the given change of a key. Also returns true if the revision has
+   * been compacted in the meantime.
+   */
   public boolean had(LogRow change) {
     boolean withValue = change.value().size() <= COMPARED_BYTES_MAX;
     var request =
@@ -250,7 +269,7 @@ public final class Member implements AutoCloseable {
         && (!withValue || found.getFirst().getValue().equals(change.value()));
   }
 
-  /** A hash of the first keys at a revision, and of the revisions that changed them. */
+  /** Returns a hash of the first keys at the given revision, and of their mod revisions. */
   public ByteString fingerprint(long revision) {
     var first =
         RangeRequest.newBuilder()
@@ -268,8 +287,9 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Tests whether the member serves the source. The read is linearizable, because a learner and a
-   * member with a stalled disk still answer other reads. Doesn't block, and fails as a call would.
+   * Checks asynchronously whether the member is serving as part of the source. The read is
+   * linearizable, because a learner or a member with a stalled disk still responds to serializable
+   * reads. The future fails with the same exceptions as a blocking call.
    */
   CompletableFuture<?> probe() {
     var answer = new CompletableFuture<RangeResponse>();
@@ -278,28 +298,40 @@ public final class Member implements AutoCloseable {
     return answer.thenApply(response -> checked(response.getHeader()));
   }
 
-  /** Completes with whether the connection passes a {@link #probe}, or only needs a login. */
+  /**
+   * Returns a future that is true if the connection passes a {@link #probe}, or fails it only
+   * because authentication is required.
+   */
   public CompletableFuture<Boolean> answers() {
     return probe().handle((_, failure) -> failure == null || needsLogin(failure));
   }
 
-  /** Whether new connections for renewals don't answer, as when the URL's name has moved. */
+  /**
+   * Returns whether new connections for renewals keep failing, for example because the URL's host
+   * name now resolves to another address.
+   */
   public boolean rejectsNewConnections() {
     return renewals.connections.keepFailing();
   }
 
-  /** Limits renewals to the connections that are open. Nobody checks new ones any more. */
+  /**
+   * Restricts renewals to the connections that are already open, because new connections would not
+   * be checked from now on.
+   */
   void openNoConnection() {
     renewals.connections.openNoMore();
   }
 
-  /** Replaces the connections for renewals that don't answer in time. Doesn't block. */
+  /** Replaces any renewal connections that don't respond in time. Doesn't block. */
   public void checkRenewals() {
     renewals.connections.check(
         connection -> new Member(connection, clusterId, answerMax, renewals).answers());
   }
 
-  /** Lists the source's members that have started; none if this is a gRPC proxy, or no etcd. */
+  /**
+   * Lists the source's members that have started. The list is empty if the server is a gRPC proxy
+   * or isn't etcd.
+   */
   public List<SourceMember> members() {
     MemberListResponse list;
     try {
@@ -311,7 +343,7 @@ public final class Member implements AutoCloseable {
       }
       throw e;
     }
-    // The proxy lists only itself, in a response without a header.
+    // etcd's gRPC proxy lists only itself, in a response without a header.
     if (list.getHeader().getClusterId() == 0) {
       return List.of();
     }
@@ -329,7 +361,7 @@ public final class Member implements AutoCloseable {
     return soon(MaintenanceGrpc::newBlockingStub).status(StatusRequest.getDefaultInstance());
   }
 
-  /** Whether the member is a Rowan that follows another store, or is frozen. */
+  /** Returns whether the member is a Rowan server that is itself a mirror or is frozen. */
   public boolean follows() {
     return rowanPhase().orElse(Ownership.Phase.OWN) != Ownership.Phase.OWN;
   }
@@ -355,12 +387,12 @@ public final class Member implements AutoCloseable {
     return soon(AuthGrpc::newBlockingStub).authStatus(AuthStatusRequest.getDefaultInstance());
   }
 
-  /** Lists the alarms. This takes a place in the source's log, like a write. */
+  /** Lists the alarms. Like a write, this adds an entry to the source's Raft log. */
   public List<AlarmMember> alarms() {
     return alarm(AlarmRequest.newBuilder().setAction(AlarmAction.GET));
   }
 
-  /** Raises or disarms the alarm CORRUPT with a member id that no member has. */
+  /** Raises or disarms a fence, which is a CORRUPT alarm with an ID that belongs to no member. */
   public void fence(AlarmAction action, long id) {
     alarm(AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(id));
   }
@@ -371,12 +403,18 @@ public final class Member implements AutoCloseable {
     return response.getAlarmsList();
   }
 
-  /** Whether the source refuses a deletion, which would change nothing, with CORRUPT. */
+  /**
+   * Returns whether the source is fenced, by checking that it rejects a no-op deletion with
+   * CORRUPT.
+   */
   public boolean isFenced() {
     return rejects(withoutEffect().build(), EtcdError.CORRUPT);
   }
 
-  /** Whether the source accepts a write of this size. The request changes nothing. */
+  /**
+   * Returns whether the source accepts a write request of the given size. The request has no
+   * effect.
+   */
   public boolean acceptsBytes(int bytes) {
     var large = Compare.newBuilder().setKey(ALL).setTarget(Compare.CompareTarget.VALUE);
     large.setValue(ByteString.copyFrom(new byte[bytes]));
@@ -390,14 +428,20 @@ public final class Member implements AutoCloseable {
     }
   }
 
-  /** Whether the source accepts a transaction of so many operations. It only reads. */
+  /**
+   * Returns whether the source accepts a transaction with the given number of operations. The
+   * transaction is read-only.
+   */
   public boolean acceptsOperations(int count) {
     RequestOp read = RequestOp.newBuilder().setRequestRange(noKeys()).build();
     var txn = TxnRequest.newBuilder().addAllFailure(Collections.nCopies(count, read));
     return !rejects(txn.build(), EtcdError.TOO_MANY_OPS);
   }
 
-  /** A write whose condition is never true. Unlike a put, it can't raise the alarm NOSPACE. */
+  /**
+   * Builds a write whose condition is never true. It uses a deletion because a put could raise the
+   * NOSPACE alarm.
+   */
   private static TxnRequest.Builder withoutEffect() {
     var never = Compare.newBuilder().setKey(ALL).setResult(CompareResult.LESS).setVersion(0);
     var deletion =
@@ -417,9 +461,13 @@ public final class Member implements AutoCloseable {
     }
   }
 
-  /** Lists the leases, with every grant and revocation that was acknowledged before. */
+  /**
+   * Lists the IDs of all leases. The result reflects every grant and revocation that was
+   * acknowledged before the call.
+   */
   public Set<Long> leaseIds() {
-    // etcd lists the member's own leases, however far behind it is.
+    // A linearizable read comes first because etcd lists leases from the member's local state,
+    // however stale that is.
     long _ = revision();
     return soon(LeaseGrpc::newBlockingStub)
         .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
@@ -429,7 +477,7 @@ public final class Member implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Fetches the times to live with which leases were granted, in seconds. */
+  /** Fetches the granted TTLs of the given leases, in seconds. */
   public Map<Long, Long> leases(Collection<Long> ids) throws InterruptedException {
     Map<Long, Long> found = new HashMap<>();
     timesToLive(ids)
@@ -438,7 +486,7 @@ public final class Member implements AutoCloseable {
     return found;
   }
 
-  /** Fetches the granted and the remaining times of leases. */
+  /** Fetches the granted and remaining TTLs of the given leases. */
   public Map<Long, LeaseTimeToLiveResponse> timesToLive(Collection<Long> ids)
       throws InterruptedException {
     Map<Long, LeaseTimeToLiveResponse> found = new HashMap<>();
@@ -461,8 +509,11 @@ public final class Member implements AutoCloseable {
     return soon(LeaseGrpc::newBlockingStub).leaseTimeToLive(request).getKeysList();
   }
 
-  /** Sends a client's command once. Doesn't block, and the reply must not either. */
-  @SuppressWarnings("unchecked") // each case has the response of its command
+  /**
+   * Sends a client's command exactly once, without retries. This method doesn't block, and the
+   * reply callback must not block either.
+   */
+  @SuppressWarnings("unchecked") // Each method's response type matches that of its command.
   public <R> void send(
       Command.OfClient<R> command,
       Context client,
@@ -491,7 +542,8 @@ public final class Member implements AutoCloseable {
             .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS)
             .withMaxInboundMessageSize(answerBytesMax)
             .withExecutor(MoreExecutors.directExecutor());
-    // The call outlives a client that cancels: a check needs to know its revision.
+    // The call continues even if the client cancels, because the check for direct writes needs to
+    // know its revision.
     Context.ROOT.run(() ->
         ClientCalls.asyncUnaryCall(
             etcd.channel().newCall((MethodDescriptor<Message, R>) method, options),
@@ -499,24 +551,24 @@ public final class Member implements AutoCloseable {
             reply));
   }
 
-  /** Whether a failure is this error of etcd. */
+  /** Returns whether a failure is the given etcd error. */
   public static boolean is(Throwable failure, EtcdError error) {
     return error.text().equals(Status.fromThrowable(failure).getDescription());
   }
 
-  /** Describes a failure in a few words. */
+  /** Returns a short description of a failure. */
   public static String describe(Throwable failure) {
     return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED
-        ? "no answer in time"
+        ? "no response in time"
         : LiveEtcd.describe(failure);
   }
 
-  /** Whether a failure shows that the source has authentication on. */
+  /** Returns whether a failure indicates that the source has authentication enabled. */
   public static boolean needsLogin(Throwable failure) {
     return is(failure, EtcdError.USER_EMPTY) || is(failure, EtcdError.PERMISSION_DENIED);
   }
 
-  /** Takes no more calls, and closes the connection once the running ones have ended. */
+  /** Stops accepting calls, and closes the connection once the in-flight calls have finished. */
   public void closeWhenIdle() {
     renewals.close();
     etcd.closeWhenIdle();

@@ -16,31 +16,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections that carry renewals to one member. A server may limit the streams of each
- * connection, so they are apart from the one for writes, and another opens when they are full. Any
- * thread.
+ * The connections that carry lease renewals to one member. Because a server may limit the number of
+ * streams per connection, they are separate from the connection for writes, and another one is
+ * opened when they are all full. Thread-safe.
  */
 final class RenewalConnections implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RenewalConnections.class);
 
-  /** The smallest limit that HTTP/2 recommends, less one stream for {@link #check}. */
+  /**
+   * The maximum number of streams per connection. This is the lowest limit that HTTP/2 recommends,
+   * minus one stream for {@link #check}.
+   */
   static final int STREAMS_MAX = 99;
 
-  /** Behind a load balancer, one new connection may just have met a bad member. */
+  /**
+   * The number of consecutive failures after which new connections are considered broken. Behind a
+   * load balancer, a single new connection may just have reached an unhealthy member.
+   */
   private static final int FAILED_MAX = 2;
 
   private final Supplier<LiveEtcd> connect;
   private final LiveEtcd fallback;
 
-  /** The open streams of each connection. Guarded by this. */
+  /** The number of open streams on each connection. Guarded by this. */
   private final Map<LiveEtcd, Integer> streams = new LinkedHashMap<>();
 
   private final Set<LiveEtcd> probed = ConcurrentHashMap.newKeySet();
 
-  /** The connections that have answered a probe. */
+  /** The connections that have passed a probe. */
   private final Set<LiveEtcd> proven = ConcurrentHashMap.newKeySet();
 
-  /** New connections in a row that have failed their first probe. */
+  /** The number of consecutive new connections that have failed their first probe. */
   private final AtomicInteger failed = new AtomicInteger();
 
   private volatile @Nullable Function<LiveEtcd, CompletableFuture<Boolean>> probe;
@@ -48,17 +54,20 @@ final class RenewalConnections implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param connect throws {@link StatusRuntimeException} if it fails
-   * @param fallback the member's first connection, for use while new ones fail
+   * Creates an empty set of connections.
+   *
+   * @param connect opens a connection, or throws {@link StatusRuntimeException}
+   * @param fallback the member's first connection, which is used while new connections keep failing
    */
   RenewalConnections(Supplier<LiveEtcd> connect, LiveEtcd fallback) {
     this.connect = connect;
     this.fallback = fallback;
   }
 
-  /** Reserves a stream, or throws {@link StatusRuntimeException}. */
+  /** Reserves a stream and returns its connection, or throws {@link StatusRuntimeException}. */
   LiveEtcd reserve() {
-    // gRPC would connect again by itself, and the name may lead to this very server by now.
+    // Lost connections are dropped because gRPC would reconnect automatically, and by then the host
+    // name may resolve to this Rowan server itself.
     proven.stream().filter(each -> !each.isConnected()).toList().forEach(this::drop);
     LiveEtcd connection = reserveStream();
     if (connection != fallback && !proven.contains(connection)) {
@@ -69,7 +78,7 @@ final class RenewalConnections implements AutoCloseable {
 
   private synchronized LiveEtcd reserveStream() {
     if (closed) {
-      throw Status.UNAVAILABLE.withDescription("the member was given up").asRuntimeException();
+      throw Status.UNAVAILABLE.withDescription("the member is no longer in use").asRuntimeException();
     }
     LiveEtcd connection =
         streams.entrySet().stream()
@@ -78,7 +87,7 @@ final class RenewalConnections implements AutoCloseable {
             .findFirst()
             .orElse(null);
     if (connection == null && !opensMore) {
-      throw Status.UNAVAILABLE.withDescription("the member was given up").asRuntimeException();
+      throw Status.UNAVAILABLE.withDescription("the member is no longer in use").asRuntimeException();
     }
     if (connection == null && keepFailing() && fallback.isConnected()) {
       return fallback;
@@ -97,10 +106,10 @@ final class RenewalConnections implements AutoCloseable {
   }
 
   /**
-   * Probes each connection, and closes those that don't answer, so that their renewals are sent
-   * again. Behind a load balancer or a firewall, one connection can fail while the others work.
+   * Probes each connection, and closes those that don't respond so that their renewals are resent.
+   * Behind a load balancer or a firewall, one connection can fail while the others still work.
    *
-   * @param probe also for each new connection from now on
+   * @param probe the probe, which is also applied to every connection opened later
    */
   void check(Function<LiveEtcd, CompletableFuture<Boolean>> probe) {
     this.probe = probe;
@@ -124,7 +133,7 @@ final class RenewalConnections implements AutoCloseable {
     }
   }
 
-  /** Whether replacing the connections doesn't help. */
+  /** Returns whether new connections keep failing, so that replacing them doesn't help. */
   boolean keepFailing() {
     return failed.get() >= FAILED_MAX;
   }
@@ -141,7 +150,7 @@ final class RenewalConnections implements AutoCloseable {
     }
     log.atInfo()
         .addKeyValue("url", connection)
-        .log("replacing a connection for renewals that has failed");
+        .log("replacing a failed connection for lease renewals");
     connection.close();
   }
 
@@ -149,7 +158,7 @@ final class RenewalConnections implements AutoCloseable {
     return List.copyOf(streams.keySet());
   }
 
-  /** Ends all streams. */
+  /** Closes all connections and their streams. */
   @Override
   public void close() {
     synchronized (this) {

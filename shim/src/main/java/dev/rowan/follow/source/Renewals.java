@@ -23,22 +23,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends renewals of leases to one member, without waiting for the earlier ones. Any thread; never
- * blocks.
+ * Sends lease renewals to one member, without waiting for earlier renewals to complete. Thread-safe
+ * and non-blocking.
  *
- * <p>etcd answers a stream's renewals one by one, in order, and a member that doesn't lead forwards
- * each of them. The renewal of an expired lease even holds up its stream until the lease is
- * revoked. So each stream of a client has a few long-lived streams of its own, which end with it.
+ * <p>etcd processes the renewals on a stream one at a time, in order, and a member that isn't the
+ * leader forwards each of them. The renewal of an expired lease even blocks its stream until the
+ * lease is revoked. Each client stream therefore gets several long-lived streams of its own, which
+ * are closed when the client's stream is.
  *
- * <p>etcd's gRPC proxy answers only a stream's first renewal of a lease at once. It answers the
- * next one after up to a third of the time to live, and cancels a stream that is half closed. So
- * until the member has shown that it is no proxy, each renewal has a stream of its own, which stays
- * open until the answer.
+ * <p>etcd's gRPC proxy responds immediately only to the first renewal of a lease on a stream. It
+ * delays the next response by up to a third of the TTL, and cancels a stream that is half-closed.
+ * So until the member is known not to be a proxy, each renewal gets its own stream, which stays
+ * open until the response arrives.
  */
 final class Renewals {
   /**
-   * Streams for one stream of a client. Each carries 100 renewals a second if its leader is 10 ms
-   * away.
+   * The number of streams to the source per client stream. Each carries 100 renewals per second if
+   * the latency to the leader is 10 ms.
    */
   private static final int STREAMS = 8;
 
@@ -54,7 +55,7 @@ final class Renewals {
     connections = new RenewalConnections(connect, fallback);
   }
 
-  /** Notes that the member is no proxy. */
+  /** Records that the member is not a proxy, so that long-lived streams can be used. */
   void keepStreamsOpen() {
     keepsOpen = true;
   }
@@ -62,9 +63,10 @@ final class Renewals {
   /**
    * Sends a renewal.
    *
-   * @param client is cancelled when the client's stream ends
-   * @param atMost for a stream of its own. A long-lived one ends with its connection
-   * @param reply must not block
+   * @param client the client's context, which is cancelled when the client's stream closes
+   * @param atMost the timeout if the renewal gets its own stream. A long-lived stream lasts as long
+   *     as its connection
+   * @param reply receives the response, and must not block
    */
   void send(
       LeaseKeepAliveRequest request,
@@ -122,7 +124,7 @@ final class Renewals {
     streams.values().forEach(RenewalStream::retire);
   }
 
-  /** Ends all streams. Their waiting renewals fail, and can be sent elsewhere. */
+  /** Closes all streams. Their pending renewals fail, and can be resent to another member. */
   void close() {
     List<RenewalStream> open;
     synchronized (this) {
@@ -148,7 +150,7 @@ final class Renewals {
     RenewalStream(RenewalConnections connections, @Nullable Deadline deadline) {
       LiveEtcd connection = connections.reserve();
       release = () -> connections.release(connection);
-      // The stream outlives the call of the client that opens it.
+      // The root context is used because the stream must outlive the client call that opens it.
       Context before = Context.ROOT.attach();
       try {
         requests =
@@ -166,7 +168,7 @@ final class Renewals {
       return Objects.requireNonNull(failure);
     }
 
-    /** Returns false if the stream has ended. */
+    /** Sends a renewal, or returns false if the stream is closed. */
     synchronized boolean send(
         LeaseKeepAliveRequest request, StreamObserver<LeaseKeepAliveResponse> reply) {
       if (hasEnded() || sendsNoMore) {
@@ -177,7 +179,7 @@ final class Renewals {
       return true;
     }
 
-    /** Closes the stream after its last answer. */
+    /** Closes the stream once all pending responses have arrived. */
     synchronized void retire() {
       retired = true;
       if (waiting.isEmpty() && !sendsNoMore) {
@@ -187,7 +189,7 @@ final class Renewals {
     }
 
     void abort() {
-      Throwable reason = lost("the member was given up");
+      Throwable reason = lost("the member is no longer in use");
       onError(reason);
       synchronized (this) {
         if (!sendsNoMore) {
@@ -229,7 +231,7 @@ final class Renewals {
 
     @Override
     public void onCompleted() {
-      onError(lost("the source has ended the stream of renewals"));
+      onError(lost("the source closed the lease renewal stream"));
     }
 
     private static Throwable lost(String reason) {

@@ -14,11 +14,11 @@ import java.io.InputStream;
 import java.util.function.Consumer;
 
 /**
- * Parses a watch's responses, and splits a large one into fragments. So the heap never holds more
- * than a fragment of a catch-up that has a gigabyte.
+ * Parses watch responses, and splits large ones into fragments while parsing. This way the heap
+ * holds only one fragment at a time, even when a catch-up response contains a gigabyte of events.
  *
- * @param bytesMax of a fragment's events, unless it has only one
- * @param earlier receives all fragments but the last, which is the parsed response
+ * @param bytesMax the maximum total size of a fragment's events, unless it contains only one event
+ * @param earlier receives all fragments except the last, which is returned as the parsed response
  */
 record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
     implements MethodDescriptor.Marshaller<WatchResponse> {
@@ -27,7 +27,10 @@ record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
     return response.toByteString().newInput();
   }
 
-  /** Encoders write fields in the order of their numbers, so the events come last. */
+  /**
+   * Parses a response. This relies on encoders writing fields in field number order, so that the
+   * events come last.
+   */
   @Override
   public WatchResponse parse(InputStream content) {
     try {
@@ -51,7 +54,7 @@ record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
       }
       return response.build();
     } catch (IOException e) {
-      throw Status.INTERNAL.withDescription("a damaged response").withCause(e).asRuntimeException();
+      throw Status.INTERNAL.withDescription("malformed watch response").withCause(e).asRuntimeException();
     }
   }
 

@@ -24,25 +24,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of the source, and the one that is in use. A member gets writes only after it has
- * answered as a member of the expected cluster. Any thread; only {@link #candidate} may block.
+ * Tracks the members of the source, and chooses the one to use. Writes are sent to a member only
+ * after a response has shown that it belongs to the expected cluster. Thread-safe; only {@link
+ * #candidate} may block.
  */
 public final class Source implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Source.class);
 
-  /** The configured members are asked alone for this part of the time for an answer. */
+  /**
+   * The configured members get a head start over the discovered ones, equal to the response timeout
+   * divided by this number.
+   */
   private static final int HEAD_START_PART = 6;
 
-  /** Prepares a connection to a URL. */
+  /** Creates a connection to a URL. */
   public interface Connector {
     LiveEtcd connect(URI url) throws CommandException;
   }
 
-  /** The member that is in use under an ownership. It is verified once it has answered. */
+  /** The member chosen for a particular ownership. It becomes verified once it has responded. */
   private record Choice(
       Member member, List<URI> configured, long clusterId, long takeovers, boolean verified) {}
 
-  /** The end of a {@link Member#probe}. */
+  /** The result of a {@link Member#probe}. */
   private record Probed(Member member, @Nullable Throwable failure) {}
 
   private final List<URI> flagged;
@@ -50,16 +54,19 @@ public final class Source implements AutoCloseable {
   private final Duration answerMax;
   private volatile @Nullable Choice choice;
 
-  /** The verified member that was given up last, until another one is verified. */
+  /**
+   * The verified member that was dropped most recently. It is retained until another member is
+   * verified.
+   */
   private volatile @Nullable Choice former;
 
   private final AtomicBoolean searching = new AtomicBoolean();
   private boolean closed;
 
   /**
-   * Makes a source without a connection.
+   * Creates a source without connecting to it.
    *
-   * @param flagged the URLs of {@code --follow}
+   * @param flagged the URLs given with {@code --follow}
    */
   public Source(List<URI> flagged, Connector connector, Duration answerMax) {
     this.flagged = flagged;
@@ -75,7 +82,7 @@ public final class Source implements AutoCloseable {
     return new SourceUrls(configured, ownership.getMembersList());
   }
 
-  /** Prepares a connection that belongs to the caller. */
+  /** Creates a new connection, which the caller must close. */
   public Member connect(URI url, long clusterId) {
     LiveEtcd first = open(url);
     return new Member(first, clusterId, answerMax, new Renewals(() -> open(url), first));
@@ -90,10 +97,10 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * The member in use, or else a new connection to the first one that serves.
+   * Returns the member in use or, if there is none, a new connection to the first healthy member.
    *
-   * @param atMost for the members' answers
-   * @throws SourceLost if all URLs lead to another cluster
+   * @param atMost the timeout for the members' responses
+   * @throws SourceLost if all URLs lead to a different cluster
    */
   public Member candidate(Ownership ownership, Duration atMost) throws InterruptedException {
     SourceUrls urls = urls(ownership);
@@ -115,7 +122,8 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Asks all members at once, so that dead ones cost no time. Configured ones have a head start.
+   * Probes all members concurrently, so that dead members cause no delay. The configured members
+   * get a head start.
    */
   private Member firstServing(SourceUrls urls, long clusterId, Duration atMost)
       throws InterruptedException {
@@ -157,8 +165,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * A member that doesn't answer may still be the source's. An advertised address may lead
-   * anywhere, so its demand for a login proves nothing.
+   * Builds the exception for when no member is usable. The source isn't declared lost while any
+   * member is unresponsive, because that member may still belong to it. An advertised address may
+   * lead anywhere, so only authentication errors from configured URLs are trusted.
    */
   private static RuntimeException noneServes(List<Probed> failed, List<URI> configured) {
     List<Throwable> ofConfigured =
@@ -181,7 +190,7 @@ public final class Source implements AutoCloseable {
     return Status.UNAVAILABLE.withDescription(reasons).asRuntimeException();
   }
 
-  /** Notes that the candidate has answered under an ownership. */
+  /** Marks the candidate as verified for the given ownership, after it has responded. */
   public synchronized void verified(Member member, Ownership ownership) {
     Choice last = choice;
     if (last != null && last.member == member) {
@@ -191,8 +200,8 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Gives a member up. Its running calls go on. The next connection reads the certificates again,
-   * and doesn't inherit gRPC's backoff.
+   * Stops using a member, but lets its in-flight calls finish. The next connection reloads the
+   * certificates, and doesn't inherit gRPC's backoff.
    */
   public synchronized void failed(Member member) {
     Choice last = choice;
@@ -222,8 +231,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * The member for renewals: the verified one, or else the one before. While etcd applies a large
-   * deletion, no member answers a linearizable read, but leases are still renewed.
+   * Returns the member to send renewals to: the verified member or, failing that, the previous one.
+   * While etcd applies a large deletion, no member responds to linearizable reads, but leases can
+   * still be renewed.
    */
   public @Nullable Member renewing(Ownership ownership) {
     Member ready = ready(ownership);
@@ -237,9 +247,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Another connection to a member, so that a large transfer doesn't delay the short calls. If it
-   * doesn't answer, another member is looked for: its URL may lead elsewhere by now, although the
-   * first connection still works.
+   * Opens a second connection to a member, so that a large transfer doesn't delay the short calls.
+   * If the new connection doesn't respond, this starts a search for another member, because the URL
+   * may lead elsewhere by now even though the first connection still works.
    */
   public Member connectAgain(Member member, Ownership ownership) {
     Member again = connect(member.etcd.endpoint(), ownership.getSourceClusterId());
@@ -255,8 +265,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Gives a member up once a new connection to any member has answered. Until then its open
-   * connection may be the only one, as while DNS is down. Doesn't block.
+   * Stops using a member as soon as a new connection to any member succeeds. Until then the
+   * existing connection is kept because it may be the only one that works, for example while DNS is
+   * down. Doesn't block.
    */
   public void replaceIfPossible(Member member, Ownership ownership) {
     if (chosen() == member && searching.compareAndSet(false, true)) {
@@ -267,22 +278,22 @@ public final class Source implements AutoCloseable {
   private void search(Member member, Ownership ownership) {
     try {
       firstServing(urls(ownership), ownership.getSourceClusterId(), answerMax).close();
-      log.atInfo().addKeyValue("url", member).log("new connections to this member fail");
+      log.atInfo().addKeyValue("url", member).log("new connections to this member are failing");
       failed(member);
     } catch (StatusRuntimeException | SourceLost | InterruptedException e) {
-      log.debug("no new connection to the source works", e);
+      log.debug("all new connections to the source failed", e);
     } finally {
       searching.set(false);
     }
   }
 
-  /** The member in use, even if it has not answered yet; null if there is none. */
+  /** Returns the member in use, even if it hasn't been verified yet, or null if there is none. */
   public @Nullable Member chosen() {
     Choice last = choice;
     return last == null ? null : last.member;
   }
 
-  /** The verified member; null if there is none, or its connection is lost. */
+  /** Returns the verified member, or null if there is none or its connection has been lost. */
   public @Nullable Member ready(Ownership ownership) {
     Choice last = choice;
     return last != null

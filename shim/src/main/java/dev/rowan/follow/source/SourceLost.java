@@ -1,13 +1,16 @@
 package dev.rowan.follow.source;
 
-/** The copy cannot follow its source any more. The message is one line for the operator. */
+/**
+ * Indicates that the mirror can no longer follow its source. The message is a single line intended
+ * for the operator.
+ */
 public final class SourceLost extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What happened, without the way out. */
+  /** The description of the problem, without the remedy. */
   public final String reason;
 
-  /** Whether the source has other revisions than the copy, as after a restore. */
+  /** Whether the source's revisions conflict with the mirror's, for example after a restore. */
   public final boolean diverged;
 
   public static SourceLost diverged(String reason) {

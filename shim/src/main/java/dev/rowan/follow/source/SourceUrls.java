@@ -9,13 +9,16 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The client URLs of the source under one ownership.
+ * The source's client URLs for a particular ownership.
  *
- * @param configured those that the operator has named
- * @param members as the source lists them; empty if they are unknown
+ * @param configured the URLs that the operator specified
+ * @param members the members as listed by the source, or an empty list if they are unknown
  */
 public record SourceUrls(List<URI> configured, List<SourceMember> members) {
-  /** The URLs that members advertise besides the configured ones, and that may carry the data. */
+  /**
+   * Returns the URLs that members advertise in addition to the configured ones. Plaintext URLs are
+   * included only if a configured URL is plaintext too.
+   */
   List<URI> learned() {
     boolean allowsPlain = configured.stream().anyMatch(url -> url.getScheme().equals("http"));
     return advertised().stream()
@@ -24,7 +27,7 @@ public record SourceUrls(List<URI> configured, List<SourceMember> members) {
         .toList();
   }
 
-  /** Every URL at which a running member might answer. */
+  /** Returns every URL at which a running member might respond. */
   public List<URI> all() {
     return Stream.concat(configured.stream(), advertised().stream()).distinct().toList();
   }
@@ -33,14 +36,20 @@ public record SourceUrls(List<URI> configured, List<SourceMember> members) {
     return members.stream().flatMap(member -> usable(member).stream()).distinct().toList();
   }
 
-  /** Members without a URL that leads to them from here. The configured ones lead to a lone one. */
+  /**
+   * Returns the members that have no URL usable from this host. A sole member is never included,
+   * because the configured URLs must lead to it.
+   */
   public List<SourceMember> unaddressable() {
     return members.size() == 1
         ? List.of()
         : members.stream().filter(member -> usable(member).isEmpty()).toList();
   }
 
-  /** etcd advertises localhost by default, which means another machine unless it runs here. */
+  /**
+   * Returns a member's usable URLs. etcd advertises localhost by default, which points to the wrong
+   * host unless the source runs on this one.
+   */
   private List<URI> usable(SourceMember member) {
     boolean runsHere = configured.stream().anyMatch(SourceUrls::isLocal);
     return member.getClientUrlsList().stream()

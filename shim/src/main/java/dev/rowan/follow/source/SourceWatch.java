@@ -37,27 +37,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch of all keys of the source. It never makes the source wait, because a compaction ends a
- * watcher that is behind. So responses that nobody has taken yet go to a temporary file: during the
- * first copy, and while the database is slow or unavailable.
+ * A watch on all keys of the source. It never applies backpressure to the source, because a
+ * compaction cancels a watcher that has fallen behind. Instead, responses that haven't been
+ * consumed yet spill to a temporary file. This happens during the initial copy, and while the
+ * database is slow or unavailable.
  *
- * <p>gRPC's threads add responses, and one thread takes them.
+ * <p>gRPC's threads add responses, and a single thread consumes them.
  */
 public final class SourceWatch
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SourceWatch.class);
 
-  /** Bytes of responses in memory, and of the events that one {@link #take} returns. */
+  /**
+   * The maximum size of the responses buffered in memory, and of the events that one call of {@link
+   * #take} returns.
+   */
   private static final long MEMORY_BYTES_MAX = 4L << 20;
 
-  /** Bytes of one response. gRPC holds it outside the heap until all of it has arrived. */
+  /**
+   * The maximum size of one response. gRPC buffers a response off-heap until it has arrived
+   * completely.
+   */
   private static final int RESPONSE_BYTES_MAX =
       (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
 
-  /** Bytes of the file. At this size the watch ends, once the file is read. */
+  /**
+   * The maximum size of the temporary file. If the file reaches this size, the watch fails after
+   * the file has been read.
+   */
   private static final long FILE_BYTES_MAX = 8L << 30;
 
-  /** Responses that gRPC reads ahead, so that each doesn't cost a change of threads. */
+  /** The number of responses that gRPC reads ahead, to avoid a thread switch for every response. */
   private static final int RESPONSES_AHEAD = 32;
 
   public final Member member;
@@ -66,7 +76,7 @@ public final class SourceWatch
   private long memoryBytes;
   private final AtomicBoolean active = new AtomicBoolean(true);
 
-  /** Holds the responses that came after those in memory. Null if there are none. */
+  /** The spill file for responses that arrived after those in memory, or null if there are none. */
   private @Nullable TempFile file;
 
   private long readBytes;
@@ -74,18 +84,18 @@ public final class SourceWatch
   private @Nullable RuntimeException ended;
   private @Nullable ClientCallStreamObserver<WatchRequest> call;
 
-  /** The first events of a revision whose other events come in the next fragment. */
+  /** The first events of a revision whose remaining events will arrive in the next fragment. */
   private List<Event> unfinished = new ArrayList<>();
 
   private volatile boolean ownsConnection;
 
   /**
-   * The last probe of the connection; null if the watch has progressed since. Used by the taking
-   * thread.
+   * The last probe of the connection, or null if the watch has made progress since then. Used only
+   * by the consuming thread.
    */
   private @Nullable CompletableFuture<Boolean> probe;
 
-  /** A compaction has removed events that the watch needs. */
+  /** Indicates that a compaction has removed events that the watch needs. */
   public static final class Compacted extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -103,23 +113,24 @@ public final class SourceWatch
   }
 
   /**
-   * Begins to watch. Doesn't block.
+   * Opens a watch without blocking.
    *
-   * @param folder for the temporary file
+   * @param folder the directory for the temporary file
    */
   public static SourceWatch open(Member member, long fromRevision, Path folder) {
     return open(member, fromRevision, folder, false);
   }
 
   /**
-   * Begins to watch, perhaps in fragments. Without them, a response that is too large ends the
-   * watch with RESOURCE_EXHAUSTED. With them, etcd needs minutes for a deletion of many keys.
+   * Opens a watch, optionally with fragmented responses. Without fragmentation, an oversized
+   * response fails the watch with RESOURCE_EXHAUSTED. With it, etcd takes minutes to send the
+   * deletion of many keys.
    */
   public static SourceWatch open(Member member, long fromRevision, Path folder, boolean fragments) {
     return open(member, from(fromRevision).setFragment(fragments), folder);
   }
 
-  /** Begins to watch, with the previous state of each key. */
+  /** Opens a watch whose events include the previous state of each key. */
   public static SourceWatch withPrevious(Member member, long fromRevision, Path folder) {
     return open(member, from(fromRevision).setPrevKv(true), folder);
   }
@@ -147,14 +158,20 @@ public final class SourceWatch
     return watch;
   }
 
-  /** The call may have failed already, and gRPC throws for a request after a cancellation. */
+  /**
+   * Sends a request unless the call has already failed, because gRPC throws if a request is sent
+   * after cancellation.
+   */
   private synchronized void send(WatchRequest request) {
     if (ended == null) {
       Objects.requireNonNull(call).onNext(request);
     }
   }
 
-  /** Notes each byte that arrives. A large response can take minutes over a slow link. */
+  /**
+   * Records progress whenever any bytes arrive, because a large response can take minutes over a
+   * slow link.
+   */
   private final class Arrivals extends ClientStreamTracer.Factory {
     @Override
     public ClientStreamTracer newClientStreamTracer(
@@ -198,13 +215,13 @@ public final class SourceWatch
       }
       notifyAll();
     } catch (IOException e) {
-      end(unavailable("keeping the source's events in a file: " + e.getMessage()));
+      end(unavailable("buffering the source's events in a file: " + e.getMessage()));
     }
   }
 
   private void write(WatchResponse response) throws IOException {
     if (writtenBytes > FILE_BYTES_MAX) {
-      throw new IOException("it has reached " + FILE_BYTES_MAX + " bytes");
+      throw new IOException("the file has reached " + FILE_BYTES_MAX + " bytes");
     }
     if (file == null) {
       file = TempFile.openShortLived(folder);
@@ -222,7 +239,7 @@ public final class SourceWatch
 
   @Override
   public void onCompleted() {
-    end(unavailable("the source has ended the watch"));
+    end(unavailable("the source closed the watch"));
   }
 
   private static StatusRuntimeException unavailable(String reason) {
@@ -232,16 +249,17 @@ public final class SourceWatch
   private synchronized void end(RuntimeException reason) {
     if (ended == null) {
       ended = reason;
-      Objects.requireNonNull(call).cancel("no more is wanted", null);
+      Objects.requireNonNull(call).cancel("the watch is no longer needed", null);
       notifyAll();
     }
   }
 
   /**
-   * Takes the events of whole revisions, in order.
+   * Removes and returns the next events, in order and as complete revisions.
    *
-   * @return nothing if none came in time
-   * @throws StatusRuntimeException if the watch has ended, once all its events are taken
+   * @return the events, or an empty list if none arrived in time
+   * @throws StatusRuntimeException if the watch has terminated and all its events have been
+   *     consumed
    */
   public List<Event> take(Duration atMost) throws InterruptedException {
     List<Event> events = unfinished;
@@ -263,7 +281,9 @@ public final class SourceWatch
     return events.subList(0, whole);
   }
 
-  /** Whether the watch has begun, or a byte has arrived, since the last call. */
+  /**
+   * Returns whether the watch was opened, or any data arrived, since the last call of this method.
+   */
   public boolean hasProgressed() {
     boolean progressed = active.getAndSet(false);
     if (progressed) {
@@ -272,14 +292,15 @@ public final class SourceWatch
     return progressed;
   }
 
-  /** Makes {@link #close} close the member's connection too. */
+  /** Makes {@link #close} also close the connection to the member. */
   public void ownConnection() {
     ownsConnection = true;
   }
 
   /**
-   * Whether the last probe of the watch's connection got no answer. Otherwise it starts the next
-   * one. Behind a load balancer, other connections may lead to other members. Doesn't block.
+   * Returns whether the last probe of the watch's connection failed, and otherwise starts the next
+   * probe. The watch's own connection is probed because, behind a load balancer, other connections
+   * may lead to other members. Doesn't block.
    */
   public boolean isConnectionLost() {
     if (probe != null && !probe.getNow(true)) {
@@ -296,7 +317,8 @@ public final class SourceWatch
   }
 
   private synchronized List<WatchResponse> responses(Duration atMost) throws InterruptedException {
-    Deadline end = Clock.SYSTEM.after(atMost); // only a pause, which decides nothing
+    // The system clock is fine here, because no decision depends on this wait.
+    Deadline end = Clock.SYSTEM.after(atMost);
     while (memory.isEmpty() && file == null && ended == null && !end.hasPassed()) {
       TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
     }
@@ -304,7 +326,7 @@ public final class SourceWatch
       readFile();
     }
     List<WatchResponse> taken = new ArrayList<>();
-    // The end of the watch waits until the events before it are taken.
+    // A cancellation isn't reported until the events before it have been consumed.
     while (!memory.isEmpty() && (taken.isEmpty() || !memory.getFirst().getCanceled())) {
       WatchResponse response = memory.remove();
       memoryBytes -= response.getSerializedSize();
@@ -317,7 +339,7 @@ public final class SourceWatch
   }
 
   private WatchResponse checked(WatchResponse response) {
-    // etcd's gRPC proxy makes up a header without an ID when it merges two watches.
+    // When etcd's gRPC proxy merges two watches, it generates a header without a cluster ID.
     if (response.getHeader().getClusterId() != 0) {
       member.checked(response.getHeader());
     }
@@ -330,7 +352,7 @@ public final class SourceWatch
     return response;
   }
 
-  /** Moves the file's first responses into memory. */
+  /** Moves the oldest responses from the file into memory. */
   private void readFile() {
     try {
       while (readBytes < writtenBytes && memoryBytes < MEMORY_BYTES_MAX) {
@@ -364,7 +386,7 @@ public final class SourceWatch
         file.close();
       }
     } catch (IOException e) {
-      log.debug("a temporary file did not close", e);
+      log.debug("could not close a temporary file", e);
     }
     file = null;
     readBytes = 0;

@@ -1,4 +1,4 @@
-/** The client of the store that is followed: its members, its watch and its renewals. */
+/** The client for a mirror's source: member selection, the watch, and lease renewals. */
 @NullMarked
 package dev.rowan.follow.source;
 

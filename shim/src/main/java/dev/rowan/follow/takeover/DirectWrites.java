@@ -31,12 +31,13 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds clients that put or delete keys at the source directly, or renew leases there. Such a
- * client would fail after the switch, or read stale keys. Blocks.
+ * Detects clients that put or delete keys, or renew leases, directly on the source. After the
+ * switch, such a client would fail or read stale keys. The methods block.
  *
- * <p>A check watches the source for a while. It then stores the span of revisions and the renewed
- * leases as a question, and each instance stores which of them it has relayed. An instance that
- * doesn't answer makes its writes look direct, so its silence never lets a check pass.
+ * <p>A check watches the source for a while. It then stores the observed revision range and the
+ * renewed leases in a meta row as a query, and each instance stores a reply that lists those it
+ * relayed. If an instance doesn't reply, its writes appear to be direct, so a missing reply can
+ * never make a check pass.
  */
 public final class DirectWrites {
   private static final ByteString QUESTION = ByteString.copyFromUtf8("question");
@@ -56,12 +57,18 @@ public final class DirectWrites {
     this.folder = folder;
   }
 
-  /** The changes that a watch has delivered, with one bit for each revision from the first. */
+  /**
+   * The changes that a watch has delivered, as bit sets with one bit per revision, starting at the
+   * first observed revision.
+   */
   private static final class Observed {
     final long first;
     final BitSet puts = new BitSet();
 
-    /** The revisions without puts, by the lease of their keys; 0 unless all had the same one. */
+    /**
+     * The revisions that contain only deletions, keyed by the lease of the deleted keys, or by 0 if
+     * they didn't all have the same lease.
+     */
     final Map<Long, BitSet> deletions = new HashMap<>();
 
     long newest;
@@ -79,7 +86,8 @@ public final class DirectWrites {
         if (changes.stream().anyMatch(event -> event.getType() == EventType.PUT)) {
           puts.set(bit);
         } else if (changes.stream().allMatch(Event::hasPrevKv)) {
-          // Otherwise a compaction has removed the evidence.
+          // Deletions without previous values are ignored, because a compaction has removed the
+          // information about their leases.
           var leases =
               changes.stream().map(event -> event.getPrevKv().getLease()).distinct().toList();
           deletions
@@ -89,7 +97,7 @@ public final class DirectWrites {
       });
     }
 
-    /** The deletions that the expiry of a lease doesn't explain. */
+    /** Returns the revisions whose deletions can't be explained by the expiry of a lease. */
     BitSet deletionsOfClients(LongPredicate mayHaveExpired) {
       BitSet found = new BitSet();
       deletions.forEach((lease, revisions) -> {
@@ -102,9 +110,9 @@ public final class DirectWrites {
   }
 
   /**
-   * Watches the source, and reports what it has seen.
+   * Watches the source for the given time, and reports what was observed.
    *
-   * @throws CommandException if a write or a renewal didn't come through this store
+   * @throws CommandException if a write or a renewal bypassed this store
    */
   void observe(Member member, Duration time, Consumer<String> report)
       throws CommandException, InterruptedException {
@@ -133,7 +141,7 @@ public final class DirectWrites {
     if (!renewed.isEmpty()) {
       throw after.term() != term
           ? new CommandException(
-              "the source has elected a leader, which renews all leases. Try again")
+              "the source has elected a new leader, which renews all leases. Try again")
           : renewedDirectly(member, renewed);
     }
     report.accept(summary);
@@ -166,7 +174,8 @@ public final class DirectWrites {
       for (Deadline end = timing.clock().after(time); !end.hasPassed(); ) {
         seen.add(watch.take(end.remaining()));
       }
-      // A silent watch proves nothing.
+      // A lack of events proves nothing, so wait until the watch has reached the source's current
+      // revision.
       Deadline end = timing.requestDeadline();
       for (long last = member.revision(); seen.newest < last; ) {
         if (end.hasPassed()) {
@@ -178,10 +187,14 @@ public final class DirectWrites {
     return seen;
   }
 
-  /** Waits for the instances' answers, and for the responses that are still on their way. */
+  /**
+   * Removes the writes and leases that any instance has relayed. Waits for the instances' replies,
+   * and for relayed responses that are still in flight.
+   */
   private void removeRelayed(BitSet writes, long first, Set<Long> leases, long beganNanos)
       throws InterruptedException {
-    // A renewal may have been sent before the check began, and the question takes time too.
+    // The age includes a margin, because a renewal may have been sent before the check started, and
+    // the query takes time to reach the instances.
     Duration age = timing.clock().since(beganNanos).plus(timing.answerMax().multipliedBy(2));
     var span =
         RelayedSpan.newBuilder()
@@ -214,7 +227,10 @@ public final class DirectWrites {
     return Maps.filterKeys(copy.store.replica().rows(), id -> id.startsWith(ANSWER));
   }
 
-  /** Stores this instance's answer if it has changed. Returns whether a question is open. */
+  /**
+   * Stores this instance's reply to the current query if the reply has changed. Returns whether a
+   * query is pending.
+   */
   boolean answer() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.store.replica().rows();
     ByteString question = rows.get(QUESTION);
@@ -244,11 +260,14 @@ public final class DirectWrites {
     try {
       return RelayedSpan.parseFrom(blob);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a row of a check in the meta table is damaged", e);
+      throw new IllegalStateException("a meta row of the check for direct writes is corrupt", e);
     }
   }
 
-  /** Names a key of a revision, which usually shows the client. Empty if it is compacted. */
+  /**
+   * Returns a message fragment that names a key changed at the given revision, which usually
+   * identifies the client. Returns an empty string if the revision has been compacted.
+   */
   private String key(Member member, long revision) throws InterruptedException {
     try (SourceWatch watch = SourceWatch.open(member, revision, folder)) {
       Deadline end = timing.answerDeadline();
@@ -265,6 +284,6 @@ public final class DirectWrites {
   }
 
   private static String ofKey(ByteString key) {
-    return ", of the key " + TextFormat.escapeBytes(key);
+    return ", for the key " + TextFormat.escapeBytes(key);
   }
 }

@@ -22,19 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the store's leases alive for as long as the fenced source does. The fence doesn't stop
- * renewals, so a forgotten client there would believe that it still holds its lock.
+ * Keeps the store's leases alive for as long as they are alive on the fenced source. The fence
+ * doesn't stop renewals, so a client that is still connected to the source would believe that it
+ * still holds its lock.
  *
- * <p>After each check, a lease ends no earlier here than it does at the source. The next check
- * comes after half of its remaining time. Used by the thread of the {@link FormerSource}.
+ * <p>After each check, a lease expires no earlier in this store than on the source. The next check
+ * is due after half of the lease's remaining TTL. Used by the thread of the {@link FormerSource}.
  */
 final class FencedLeases {
   private static final Logger log = LoggerFactory.getLogger(FencedLeases.class);
 
-  /** etcd rounds the remaining time down to seconds. */
+  /** The rounding error of a remaining TTL, which etcd rounds down to whole seconds. */
   private static final Duration ROUNDING = Duration.ofSeconds(1);
 
-  /** Leases in one pass, so that many long ones don't delay the check of a short one. */
+  /**
+   * The maximum number of leases checked per pass, so that many long leases don't delay the check
+   * of a short one.
+   */
   private static final int PASS_MAX = 1_000;
 
   private final LocalCopy copy;
@@ -42,16 +46,20 @@ final class FencedLeases {
   private final Throttle loggedRenewal;
 
   /**
-   * The granted times of the leases that may be alive at the source; null until they are listed.
+   * The granted TTLs of the leases that may be alive on the source, or null until they have been
+   * listed.
    */
   private @Nullable Map<Long, Long> listed;
 
-  /** Those of them that have been checked. */
+  /** The listed leases that have been checked at least once. */
   private final Map<Long, Lease> known = new HashMap<>();
 
   /**
-   * @param firstEnd the latest time at which the source ends it without another renewal
-   * @param endHere the earliest time at which this store ends it
+   * The deadlines of a checked lease.
+   *
+   * @param firstEnd the latest time at which the lease expires on the source unless it is renewed
+   *     again
+   * @param endHere the earliest time at which the lease expires in this store
    */
   private record Lease(Deadline firstEnd, Deadline endHere, Deadline nextCheck) {}
 
@@ -61,23 +69,26 @@ final class FencedLeases {
     loggedRenewal = new Throttle(timing.compare());
   }
 
-  /** Lists the leases again at the next check. */
+  /** Discards all state, so that the next check lists the leases again. */
   void forget() {
     listed = null;
     known.clear();
   }
 
-  /** The source has stopped answering, and may have confirmed a renewal since the last check. */
+  /**
+   * Renews all known leases and discards the state. Called when the source stops responding,
+   * because it may have confirmed a renewal since the last check.
+   */
   void renewAndForget() throws InterruptedException {
     renew(List.copyOf(known.keySet()));
     forget();
   }
 
   /**
-   * Checks the leases that are due, the shortest first, and renews those that would end too early.
-   * Blocks.
+   * Checks the leases that are due, shortest TTL first, and renews those that would expire too
+   * early. This call blocks.
    *
-   * @return whether more may be due
+   * @return whether more leases may be due for a check
    */
   boolean keep(Member member) throws InterruptedException {
     Map<Long, Long> granted =

@@ -18,29 +18,34 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the store the owner without a fence: {@code rowan switch --force}. Blocks. */
+/**
+ * Implements {@code rowan switch --force}, which makes the store the owner without fencing the
+ * source. The methods block.
+ */
 record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, Timing timing) {
   private static final Logger log = LoggerFactory.getLogger(ForcedSwitch.class);
 
-  /** Returns the report for the operator. */
+  /** Performs the switch, and returns the report for the operator. */
   String run(Ownership ownership, SwitchRequest request, BooleanSupplier cancelled)
       throws CommandException, InterruptedException {
     Ownership.Builder own = ownership.toBuilder().setPhase(Ownership.Phase.OWN);
     if (ownership.getPhase() == Ownership.Phase.FROZEN) {
       var _ = copy.run(new Command.MoveOwnership(ownership, own.build(), null));
-      return "Rowan owns the store again. Delete any etcd that was restored from it meanwhile";
+      return "Rowan owns the store again. Delete any etcd cluster that was restored from it "
+          + "while it was frozen";
     }
     if (ownership.getSourceAuthenticates()) {
-      // The request needs no login, and the copy has secrets that did.
+      // This request needs no authentication, but the mirror contains secrets that the source
+      // protected with authentication.
       throw new CommandException(
           "the source has authentication on, and a switch would open its keys to everyone. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
     }
     StoppedSource.check(source, ownership, request.getAssumeStopped());
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
       throw new CommandException(
-          ("the copy ends at revision %d, and may lack later writes that Rowan acknowledged while it"
-                  + " copied the source again. If the source has no newer backup, add"
-                  + " --accept-incomplete")
+          ("the mirror ends at revision %d, and may be missing later writes that Rowan "
+              + "acknowledged while it was copying the source again. If the source has no newer"
+              + " backup, add --accept-incomplete")
               .formatted(copy.revision()));
     }
     awaitLastEvents(cancelled);
@@ -53,10 +58,9 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
-    return ("Rowan owns the store, since revision %d%s. %s."
-            + " May be missing: what clients wrote to the source directly after revision %d, and"
-            + " leases without keys that they were granted there in its last seconds. The source is"
-            + " not fenced: never start it again")
+    return ("Rowan owns the store, since revision %d%s. %s. May be missing: direct writes to the "
+        + "source after revision %d, and leases without keys that the source granted in its "
+        + "last few seconds. The source is not fenced: never start it again")
         .formatted(
             taken,
             describeOwnWrites(ownership, skip.isPresent()),
@@ -74,7 +78,9 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
     } while (copier.isBusy());
   }
 
-  /** Raises the revision if this store's clients may have seen later ones than it has. */
+  /**
+   * Bumps the revision if this store's clients may have seen revisions later than its current one.
+   */
   private Optional<RevisionSkip> skipUncopiedRevisions(Ownership ownership)
       throws InterruptedException {
     LostWrites lostWrites = copy.store.lostWrites();
@@ -89,11 +95,12 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
 
   private static String describeOwnWrites(Ownership ownership, boolean skipped) {
     if (ownership.getIncomplete()) {
-      return ". It has raised the revision, and lacks the writes after its copy";
+      return ". It has raised the revision, and is missing the writes after the last mirrored "
+          + "revision";
     }
     return skipped
-        ? ". It has raised the revision, because a failover or a restore of its database may have"
-            + " taken back an earlier switch and the writes after it"
+        ? ". It has raised the revision, because a failover or a restore of its database "
+            + "may have rolled back an earlier switch and the writes after it"
         : ", and has every write that it acknowledged";
   }
 }

@@ -17,18 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guards against a source that still runs after the switch. {@link #step} runs on the thread {@code
- * rowan-follow-former}.
+ * Guards against a source that is still running after the switch. {@link #step} runs on the thread
+ * {@code rowan-follow-former}.
  *
- * <p>The fence is raised again if it was lifted, as a maintenance job does after a defragmentation.
- * {@link FencedLeases} covers the renewals, which the fence doesn't stop. A new cluster at the same
- * address is left alone, see {@link SourceFingerprint}.
+ * <p>The fence is raised again if it has been lifted, for example by a maintenance job that disarms
+ * alarms after a defragmentation. {@link FencedLeases} handles lease renewals, which the fence
+ * doesn't stop. A new cluster at the same address is left alone; see {@link SourceFingerprint}.
  */
 public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
 
   /**
-   * A source that is silent for this many comparisons is no longer asked at each poll: ten minutes.
+   * The number of comparison intervals (ten minutes in total) after which an unresponsive source is
+   * no longer checked at every poll interval.
    */
   private static final int ABSENT_COMPARES = 60;
 
@@ -40,7 +41,7 @@ public final class FormerSource {
   private long takeovers;
   private long answeredNanos;
 
-  /** Whether the last check found the source, with its fence. */
+  /** Whether the last check reached the source and found it fenced. */
   private boolean wasFenced;
 
   private volatile boolean changed;
@@ -54,7 +55,10 @@ public final class FormerSource {
     answeredNanos = timing.clock().nanoTime();
   }
 
-  /** Whether the source was writable, or had later writes, at the last check. Any thread. */
+  /**
+   * Returns whether the last check found that the source was writable or had accepted writes after
+   * the switch. May be called from any thread.
+   */
   public boolean hasChanged() {
     return changed;
   }
@@ -81,8 +85,9 @@ public final class FormerSource {
       answeredNanos = timing.clock().nanoTime();
       return more ? Duration.ZERO : timing.poll();
     } catch (StatusRuntimeException | SourceLost e) {
-      // It is stopped, as it should be, or another instance reaches it.
-      log.atDebug().setCause(e).log("the former source doesn't answer");
+      // This is expected: either the source has been stopped, as it should be, or another instance
+      // can reach it.
+      log.atDebug().setCause(e).log("the former source doesn't respond");
       changed = Member.needsLogin(e);
       if (changed && loggedChange.passes()) {
         log.error(
@@ -100,7 +105,11 @@ public final class FormerSource {
     }
   }
 
-  /** A forced switch has no fence. If it was a mistake, a fence would stop the live cluster. */
+  /**
+   * Raises the source's fence again if necessary, and detects writes after the switch. The source
+   * is never fenced after a forced switch, because if that switch was a mistake, a fence would stop
+   * the live cluster.
+   */
   private void guard(Member member, SourceFingerprint fingerprint) throws InterruptedException {
     Ownership ownership = fingerprint.ownership();
     boolean fences = ownership.getFence() != 0;
@@ -111,13 +120,15 @@ public final class FormerSource {
         wasFenced = false;
         return;
       }
-      // In doubt, a fence could stop another application's cluster.
+      // If the member's identity is uncertain, it isn't fenced, because a fence could stop another
+      // application's cluster.
       fences = identity == Identity.SOURCE || (identity == Identity.COMPACTED && wasFenced);
     }
     if (writable && fences && Calls.await(copy.confirmed()).equals(ownership)) {
       member.fence(AlarmAction.ACTIVATE, ownership.getFence());
       if (!member.isFenced()) {
-        // etcd 3.5 ignores a listed alarm CORRUPT after an alarm NOSPACE was raised or disarmed.
+        // The fence is disarmed and raised again because etcd 3.5 ignores an existing CORRUPT alarm
+        // after a NOSPACE alarm has been raised or disarmed.
         member.fence(AlarmAction.DEACTIVATE, ownership.getFence());
         member.fence(AlarmAction.ACTIVATE, ownership.getFence());
       }

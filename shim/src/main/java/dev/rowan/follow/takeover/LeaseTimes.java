@@ -10,16 +10,16 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The remaining times of all leases at the source, from one pass over them.
+ * The remaining TTLs of all leases on the source, collected in one pass.
  *
- * @param term of the source's leader. A new leader gives each lease its whole time
+ * @param term the Raft term of the source's leader. A new leader resets every lease to its full TTL
  */
 record LeaseTimes(
     Map<Long, LeaseTimeToLiveResponse> leases, long term, long beganNanos, long endedNanos) {
-  /** A client renews a lease after this part of its time. */
+  /** Clients renew a lease after its TTL divided by this number has elapsed. */
   private static final int RENEWAL_PART = 3;
 
-  /** Blocks. */
+  /** Fetches the TTLs from a member. This call blocks. */
   static LeaseTimes of(Member member, Clock clock) throws InterruptedException {
     long began = clock.nanoTime();
     var leases = member.timesToLive(member.leaseIds());
@@ -27,13 +27,19 @@ record LeaseTimes(
     return new LeaseTimes(leases, member.status().getRaftTerm(), began, ended);
   }
 
-  /** The seconds that a lease has left, rounded down; negative if it has ended. */
+  /**
+   * Returns the remaining TTL of a lease in seconds, rounded down, or a negative number if the
+   * lease no longer exists.
+   */
   private long secondsLeft(long id) {
     LeaseTimeToLiveResponse lease = leases.get(id);
     return lease == null ? -1 : lease.getTTL();
   }
 
-  /** The leases that have more time left than they could have without a renewal. */
+  /**
+   * Returns the leases that have more time left than they could have had without a renewal since an
+   * earlier pass.
+   */
   Set<Long> renewedSince(LeaseTimes before) {
     double passedSeconds = (beganNanos - before.endedNanos) / 1e9;
     return before.leases.keySet().stream()
@@ -41,13 +47,16 @@ record LeaseTimes(
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Whether a lease may have expired since an earlier pass. */
+  /** Returns whether a lease may have expired since an earlier pass. */
   boolean mayHaveExpired(long id, LeaseTimes before) {
     double passedSeconds = (endedNanos - before.beganNanos) / 1e9;
     return secondsLeft(id) <= 0 && before.secondsLeft(id) <= passedSeconds;
   }
 
-  /** The leases whose holders need not have renewed them since an earlier pass. */
+  /**
+   * Returns the leases that haven't been renewed since an earlier pass, but aren't due for a
+   * renewal yet either.
+   */
   List<LeaseTimeToLiveResponse> notYetDue(LeaseTimes before) {
     Set<Long> renewed = renewedSince(before);
     return leases.values().stream()

@@ -9,19 +9,23 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does the store's part of a follower's upkeep. It abandons a switch that doesn't finish, keeps the
- * format's mark, and answers the question of a check. {@link #step} runs on the thread {@code
- * rowan-follow-ownership}, and never waits for the source.
+ * Performs the mirror's maintenance tasks that involve only the local store. It abandons a switch
+ * that doesn't finish, keeps the format marker up to date, and replies to the queries of a check
+ * for direct writes. {@link #step} runs on the thread {@code rowan-follow-ownership}, and never
+ * waits for the source.
  */
 public final class OwnershipKeeper {
   private final LocalCopy copy;
   private final DirectWrites directWrites;
   private final Timing timing;
 
-  /** The ownership of the last step that stored the mark. */
+  /** The ownership for which the format marker was last written. */
   private @Nullable Ownership marked;
 
-  /** The last unfinished switch, and when this instance is to abandon it. */
+  /**
+   * The fence of the last unfinished switch, and the time at which this instance will abandon that
+   * switch.
+   */
   private long fence;
 
   private Deadline abandonAt;
@@ -32,7 +36,8 @@ public final class OwnershipKeeper {
     this.timing = timing;
     abandonAt = timing.clock().after(Duration.ZERO);
     if (!copy.store.isShared()) {
-      // No other process can finish a switch that was running at the last stop.
+      // A switch that was in progress at the last shutdown is abandoned immediately, because no
+      // other process can finish it.
       fence = copy.ownership().getFence();
     }
   }

@@ -6,17 +6,22 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The last revisions and renewals that this instance has relayed. Safe for any thread. */
+/**
+ * Remembers the revisions and lease renewals that this instance has recently relayed. Thread-safe.
+ */
 public final class RelayedWrites {
-  /** Revisions that are remembered at least: ten minutes of 14,000 writes a second, in 1 MiB. */
+  /**
+   * The minimum number of revisions that are remembered. This covers ten minutes at 14,000 writes
+   * per second, and takes 1 MiB.
+   */
   private static final int KEPT = 1 << 23;
 
   private BitSet bits = new BitSet();
 
-  /** The revision of the first bit. */
+  /** The revision that corresponds to the first bit. */
   private long first;
 
-  /** When each lease was last renewed. */
+  /** The time at which each lease was last renewed. */
   private final Map<Long, Long> renewalNanos = new ConcurrentHashMap<>();
 
   private final Clock clock;
@@ -49,7 +54,10 @@ public final class RelayedWrites {
     }
   }
 
-  /** One bit for each revision from one to another, both included. */
+  /**
+   * Returns a bit set of the relayed revisions in the given inclusive range, where bit 0 is the
+   * start of the range.
+   */
   synchronized BitSet between(long from, long to) {
     BitSet found = new BitSet();
     int start = Math.clamp(from - first, 0, Integer.MAX_VALUE);

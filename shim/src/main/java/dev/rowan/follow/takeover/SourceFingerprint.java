@@ -12,10 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the former source from another cluster at its address, by the keys at the revision of the
- * switch. The cluster ID can't do that, because etcd derives it from its flags. Any thread; blocks.
+ * Distinguishes the former source from another cluster at the same address, by comparing the keys
+ * at the revision of the switch. The cluster ID isn't sufficient, because etcd derives it from its
+ * flags. Thread-safe; the methods block.
  *
- * @param ownership the result of the switch
+ * @param ownership the ownership that resulted from the switch
  */
 record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   private static final Logger log = LoggerFactory.getLogger(SourceFingerprint.class);
@@ -27,9 +28,15 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   enum Identity {
     SOURCE,
     OTHER,
-    /** The member was compacted past the switch, so nothing is left to compare. */
+    /**
+     * The member has been compacted past the revision of the switch, so there is nothing left to
+     * compare.
+     */
     COMPACTED,
-    /** An earlier version switched without a fingerprint, and the member lacks its fence. */
+    /**
+     * An earlier version of Rowan made the switch without storing a fingerprint, and the member
+     * doesn't have this store's fence.
+     */
     UNKNOWN
   }
 
@@ -42,12 +49,12 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
     return stored() != null;
   }
 
-  /** Whether any instance has found another cluster at the source's address. */
+  /** Returns whether any instance has found another cluster at the source's address. */
   boolean isReplaced() {
     return REPLACED.equals(stored());
   }
 
-  /** Compares a member with the fingerprint, and stores what that has shown. */
+  /** Compares a member with the fingerprint, and stores the result for all instances. */
   Identity identify(Member member) throws InterruptedException {
     ByteString stored = stored();
     if (stored == null
@@ -74,14 +81,15 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
     copy.note(id(), REPLACED);
     log.atWarn()
         .addKeyValue("url", member)
-        .log("another cluster has the former source's address, and is not fenced");
+        .log("another cluster is at the former source's address, and will not be fenced");
     return Identity.OTHER;
   }
 
-  /** Deletes the fingerprints that earlier and abandoned switches have left. */
+  /** Deletes the fingerprints left behind by earlier and abandoned switches. */
   void deleteOthers() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.store.replica().rows();
-    // The rows of a later switch come after a change of the ownership.
+    // A later switch changes the ownership before it writes its rows, so this check avoids deleting
+    // them.
     if (copy.ownership().equals(ownership)) {
       for (ByteString id : rows.keySet()) {
         if (id.toStringUtf8().startsWith(ROW_PREFIX) && !id.equals(id())) {

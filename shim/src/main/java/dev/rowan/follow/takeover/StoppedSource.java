@@ -16,16 +16,18 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 
 /**
- * Checks that no member of the source runs, before a switch without a fence. Only a refused
- * connection proves that. A member that is silent may be stalled, or serve other clients. Blocks.
+ * Checks that no member of the source is running, before a switch without a fence. Only a refused
+ * connection proves this, because an unresponsive member may just be stalled, or may still be
+ * serving other clients. The check blocks.
  */
 final class StoppedSource {
   private StoppedSource() {}
 
   /**
-   * Probes every URL that the operator has named, or that a member advertises.
+   * Probes every URL that the operator specified or that a member advertises.
    *
-   * @param assumeStopped whether the operator vouches for the members that give no answer
+   * @param assumeStopped whether the operator confirms that the members which don't respond are
+   *     stopped
    */
   static void check(Source source, Ownership ownership, boolean assumeStopped)
       throws CommandException {
@@ -44,20 +46,23 @@ final class StoppedSource {
     }
     if (!doubts.isEmpty() && !assumeStopped) {
       throw new CommandException(
-          ("the source may still take writes: %s. Make sure that all of its members are stopped"
-                  + " and stay stopped, and then add --assume-stopped")
+          ("the source may still accept writes: %s. Make sure that all of its members are "
+              + "stopped and stay stopped, and then add --assume-stopped")
               .formatted(String.join("; ", doubts)));
     }
   }
 
-  /** Any answer shows that a member runs, also an error or a failed TLS handshake. */
+  /**
+   * Probes one member. Any response shows that the member is running, even an error or a failed TLS
+   * handshake.
+   */
   private static void probe(Member member, boolean configured, List<String> doubts)
       throws CommandException {
     String answer = "";
     try {
       long _ = member.revision();
     } catch (Member.OtherCluster e) {
-      // At a configured address, it may be the source's restored backup.
+      // A different cluster at a configured address may be the source, restored from a backup.
       if (configured) {
         doubts.add(Member.describe(e));
       }
@@ -76,11 +81,15 @@ final class StoppedSource {
       answer = " (" + Member.describe(e) + ")";
     }
     throw new CommandException(
-        "%s still answers%s, and could take writes. Switch without --force, or stop the source"
+        ("%s still responds%s, and could accept writes. Switch without --force, or stop "
+            + "the source")
             .formatted(member, answer));
   }
 
-  /** An unreachable network and a timeout have the same class. */
+  /**
+   * Returns whether the connection was refused. The message must be checked because an unreachable
+   * network and a timeout throw the same exception class.
+   */
   private static boolean isRefusal(Throwable cause) {
     return cause instanceof ConnectException
         && String.valueOf(cause.getMessage()).contains("refused");

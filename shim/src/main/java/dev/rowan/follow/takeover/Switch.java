@@ -38,7 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the ownership: the actions of {@code rowan switch}. Each blocks, and reports its steps.
+ * Implements the actions of {@code rowan switch}, which transfer ownership. Each action blocks, and
+ * reports its progress.
  *
  * <pre>
  * FOLLOWING ── take over ──► SWITCHING ── fenced, drained ──► OWN ── freeze ──► FROZEN
@@ -46,15 +47,19 @@ import org.slf4j.LoggerFactory;
  *     └───────────────────────────── follow ──────────────────────────────────────┘
  * </pre>
  *
- * <p>There are never two writable stores, because the log orders the two ends of a switch. The step
- * to OWN is stored only while SWITCHING is, and only after the source has confirmed the fence. The
- * fence is lifted only after the log lists it as abandoned. No acknowledged write is lost, because
- * each one precedes the fence, and the copy has the source's last revision before the step to OWN.
+ * <p>There are never two writable stores, because the log serializes the two possible outcomes of a
+ * switch. The transition to OWN is committed only while the phase is still SWITCHING, and only
+ * after the source has confirmed the fence. The fence is lifted only after the log records it as
+ * abandoned. No acknowledged write is lost, because every such write precedes the fence, and the
+ * mirror reaches the source's last revision before the transition to OWN.
  */
 public final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
 
-  /** Abandoned fences that the ownership lists, in case their alarms arrive late. */
+  /**
+   * The maximum number of abandoned fences that the ownership remembers, in case their alarm
+   * requests reach the source late.
+   */
   private static final int ABANDONED_MAX = 64;
 
   private final LocalCopy copy;
@@ -80,11 +85,12 @@ public final class Switch {
   }
 
   /**
-   * Carries out a request.
+   * Executes a request.
    *
-   * @param report takes lines for the operator
-   * @param cancelled whether the operator has given up. It counts until writes pause
-   * @throws CommandException for a refusal
+   * @param report receives progress lines for the operator
+   * @param cancelled whether the operator has cancelled the request. Cancellation takes effect only
+   *     until writes are paused
+   * @throws CommandException if the request is refused
    * @throws StatusRuntimeException if the source or the database fails
    */
   void run(SwitchRequest request, Consumer<String> report, BooleanSupplier cancelled)
@@ -95,7 +101,7 @@ public final class Switch {
       case FREEZE -> report.accept(freeze(ownership));
       case FOLLOW -> follow(ownership, request.getUrlsList(), report);
       case STATUS -> report.accept(status(ownership));
-      case UNRECOGNIZED -> throw new CommandException("this server doesn't know that action");
+      case UNRECOGNIZED -> throw new CommandException("this server doesn't support that action");
       case CHECK, SWITCH, FORCE -> {
         if (FollowRows.owns(ownership)) {
           report.accept(status(ownership));
@@ -130,11 +136,14 @@ public final class Switch {
         lag.time().toMillis() / 1000.0,
         ownership.getIncomplete() ? "; copying it again after its compaction" : "",
         ownership.getSourceAuthenticates()
-            ? "; not serving, because it has authentication on"
+            ? "; not serving, because the source has authentication on"
             : "");
   }
 
-  /** A member that was replaced during the check doesn't spoil the switch. */
+  /**
+   * Returns the ownership with the current member list, so that replacing a member during the check
+   * doesn't make the switch fail.
+   */
   private Ownership withCurrentMembers(Ownership checked) {
     return checked.toBuilder()
         .clearMembers()
@@ -165,7 +174,7 @@ public final class Switch {
     SourceChecks.checkUsers(member, copy);
     if (quota >= 0 && copy.store.bytesInUse() >= quota) {
       throw new CommandException(
-          "the copy takes %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
+          "the mirror uses %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
               .formatted(copy.store.bytesInUse(), quota));
     }
     checkLimits(member, report);
@@ -178,8 +187,9 @@ public final class Switch {
   }
 
   /**
-   * Clients that came through Rowan have kept its limits. But a stored value may be larger, and
-   * could never be written again.
+   * Compares the source's request limits with Rowan's. Clients that connected through Rowan have
+   * stayed within its limits, but a value stored on the source may be larger, and could then never
+   * be written again.
    */
   private void checkLimits(Member member, Consumer<String> report) throws CommandException {
     String larger = SourceChecks.largerRequests(member, copy.store.limits());
@@ -198,7 +208,8 @@ public final class Switch {
     while ((member = source.ready(ownership)) == null) {
       if (end.hasPassed()) {
         throw new CommandException(
-            "no member of the source serves; Rowan's log says why. If all of them are permanently lost, use --force");
+            "no member of the source is available; Rowan's log gives the reason. If all "
+                + "of them are permanently lost, use --force");
       }
       TimeUnit.NANOSECONDS.sleep(timing.retry().toNanos());
     }
@@ -207,7 +218,7 @@ public final class Switch {
 
   private String takeOver(Ownership following) throws CommandException, InterruptedException {
     Member member = member(following);
-    // Less is left to copy while writes wait.
+    // Catch up first, so that there is less to copy while writes are paused.
     new SourceLeases(copy, member).copyAll(following, true);
     Calls.await(copy.reach(following, member.revision()));
     Ownership switching =
@@ -233,14 +244,17 @@ public final class Switch {
         .formatted(own.getTakenRevision(), millis);
   }
 
-  /** Fences the source and drains it. Returns the command that makes this store the owner. */
+  /**
+   * Fences the source, and waits for its remaining writes to be copied. Returns the command that
+   * makes this store the owner.
+   */
   private Command.MoveOwnership fence(Ownership switching, Member member)
       throws CommandException, InterruptedException {
     member.fence(AlarmAction.ACTIVATE, switching.getFence());
-    // Of two stores that fence the same source, at least one sees the other's alarm here.
+    // If two stores fence the same source, at least one of them sees the other's alarm here.
     SourceChecks.checkAlarms(member, switching);
     if (!member.isFenced()) {
-      throw new CommandException(member + " takes writes despite its alarm");
+      throw new CommandException(member + " accepts writes despite its alarm");
     }
     Member.Position last = member.position(copy.compactRevision());
     Calls.await(copy.reach(switching, last));
@@ -252,18 +266,21 @@ public final class Switch {
             .setTakenRevision(last.revision())
             .build();
     new SourceFingerprint(copy, own).store(member);
-    // Leases without keys count too: kube-apiserver reuses a lease for a minute.
+    // Leases without keys are copied too, because kube-apiserver reuses a lease for a minute.
     return new Command.MoveOwnership(switching, own, new SourceLeases(copy, member).fetch());
   }
 
-  /** Finds the outcome of a switch that failed. Its last step may have been stored nevertheless. */
+  /**
+   * Determines the outcome of a switch that reported a failure, because its last step may have been
+   * committed anyway.
+   */
   private Ownership settle(Ownership switching, Exception failure)
       throws CommandException, InterruptedException {
     String reason =
         switch (failure) {
           case SourceLost lost -> lost.reason;
           case StatusRuntimeException e when Member.is(e, EtcdError.OWNER_CHANGED) ->
-              "it took too long, or another one ran at the same time";
+              "it took too long, or another switch ran at the same time";
           case StatusRuntimeException e -> Member.describe(e);
           default -> String.valueOf(failure.getMessage());
         };
@@ -283,12 +300,15 @@ public final class Switch {
               + " fence, which etcdctl alarm list shows");
     }
     if (now.getFence() != switching.getFence()) {
-      throw new CommandException("another switch was first. Run rowan switch --status");
+      throw new CommandException("another switch completed first. Run rowan switch --status");
     }
     return now;
   }
 
-  /** Ends a switch, unless it has ended already. The {@code SourceKeeper} then lifts its fence. */
+  /**
+   * Abandons a switch, unless it has already finished. The {@code SourceKeeper} then lifts its
+   * fence.
+   */
   static void abandon(LocalCopy copy, Ownership switching) throws InterruptedException {
     Ownership following =
         switching.toBuilder()
@@ -299,7 +319,7 @@ public final class Switch {
             .build();
     try {
       var _ = copy.run(new Command.MoveOwnership(switching, following, null));
-      log.warn("abandoned a switch; the store follows again");
+      log.warn("abandoned a switch; the store is following the source again");
     } catch (EtcdException e) {
       if (e.error() != EtcdError.OWNER_CHANGED) {
         throw e;
@@ -319,7 +339,8 @@ public final class Switch {
       throw new CommandException(
           "Rowan still follows, and the source has every write. Point the clients at the source");
     }
-    // The snapshot would carry both into the new etcd, which Rowan then couldn't follow.
+    // The snapshot would carry authentication and alarms over into the new etcd cluster, which
+    // Rowan then couldn't follow.
     if (copy.store.authenticator().enabled()) {
       throw new CommandException("authentication is on. Run etcdctl auth disable first");
     }
@@ -330,12 +351,15 @@ public final class Switch {
     Ownership frozen = ownership.toBuilder().setPhase(Ownership.Phase.FROZEN).build();
     var _ = copy.run(new Command.MoveOwnership(ownership, frozen, null));
     log.atWarn().addKeyValue("revision", copy.revision()).log("froze the store");
-    return ("the store is frozen at revision %d, and writes wait. Restore its snapshot into a new"
-            + " etcd, and run rowan switch --follow URLS")
+    return ("the store is frozen at revision %d, and writes are paused. Restore its snapshot into"
+        + " a new etcd cluster, and run rowan switch --follow URLS")
         .formatted(copy.revision());
   }
 
-  /** Follows a source that has the frozen store's keys, or the same source at other URLs. */
+  /**
+   * Starts following either a new source that has the same keys as the frozen store, or the current
+   * source at different URLs.
+   */
   private void follow(Ownership ownership, List<String> urls, Consumer<String> report)
       throws CommandException, InterruptedException {
     boolean frozen = ownership.getPhase() == Ownership.Phase.FROZEN;
@@ -365,7 +389,8 @@ public final class Switch {
             .addAllUrls(urls)
             .clearMembers()
             .addAllMembers(members)
-            // A late call may raise the old fence at a new source with the same cluster id.
+            // A delayed request may raise the old fence on a new source that has the same cluster
+            // ID.
             .clearAbandoned()
             .addAllAbandoned(abandonedWithFence(ownership))
             .build();
@@ -378,7 +403,7 @@ public final class Switch {
     try {
       return SourceChecks.checkServable(member, -1);
     } catch (StatusRuntimeException e) {
-      throw new CommandException(member + " doesn't answer: " + Member.describe(e), e);
+      throw new CommandException(member + " doesn't respond: " + Member.describe(e), e);
     }
   }
 }

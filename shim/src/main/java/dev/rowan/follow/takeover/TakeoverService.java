@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The service behind {@code rowan switch}. Each call runs on a thread of its own, {@code
- * rowan-switch}, and a switch goes on if its client leaves.
+ * The gRPC service behind {@code rowan switch}. Each call runs on its own thread, named {@code
+ * rowan-switch}, and a switch continues even if its client disconnects.
  */
 public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
-  /** Longest time for which a check looks for direct writes. */
+  /** The maximum time for which a check looks for direct writes. */
   public static final Duration OBSERVE_MAX = Duration.ofMinutes(10);
 
   private static final Logger log = LoggerFactory.getLogger(TakeoverService.class);
 
-  /** Calls at a time. Each one holds a thread and a watch of the source. */
+  /** The maximum number of concurrent calls. Each call uses a thread and a watch on the source. */
   private static final int CALLS_MAX = 4;
 
   private final Switch actions;
@@ -43,7 +43,10 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
     this.host = host;
   }
 
-  /** The service of a server without {@code --follow}. */
+  /**
+   * Returns the service for a server that runs without {@code --follow}, which refuses every
+   * request.
+   */
   public static BindableService absent() {
     return new TakeoverGrpc.TakeoverImplBase() {
       @Override
@@ -60,13 +63,14 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
   @Override
   public void switch_(SwitchRequest request, StreamObserver<SwitchResponse> reply) {
     var call = (ServerCallStreamObserver<SwitchResponse>) reply;
-    call.setOnCancelHandler(() -> {}); // else a line for a client that has left throws
+    // Without a handler, sending a line to a disconnected client would throw.
+    call.setOnCancelHandler(() -> {});
     boolean needsUrls = request.getAction() == SwitchRequest.Action.FOLLOW;
     if (needsUrls == request.getUrlsList().isEmpty()
         || !request.getUrlsList().stream().allMatch(FollowConfig::isUrl)) {
-      call.onError(refusal("only FOLLOW takes URLs, such as https://10.0.0.1:2379, and needs one"));
+      call.onError(refusal("only FOLLOW accepts URLs, such as https://10.0.0.1:2379, and it needs at least one"));
     } else if (request.getObserveMs() > OBSERVE_MAX.toMillis()) {
-      call.onError(refusal("a check observes the source for 10 minutes at most"));
+      call.onError(refusal("a check can observe the source for at most 10 minutes"));
     } else if (running.size() >= CALLS_MAX) {
       call.onError(EtcdError.TOO_MANY_REQUESTS.exception());
     } else {
@@ -99,7 +103,7 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
     }
   }
 
-  /** Interrupts the calls. The next start abandons an unfinished switch. */
+  /** Interrupts the running calls. An unfinished switch is abandoned at the next startup. */
   public void stop() {
     running.forEach(Thread::interrupt);
   }

@@ -1,4 +1,7 @@
-/** The switch that makes the copy the owner, its checks, and the care for the fence afterwards. */
+/**
+ * The switch that makes the mirror the owner, the checks that precede it, and the maintenance of
+ * the fence afterwards.
+ */
 @NullMarked
 package dev.rowan.follow.takeover;
 

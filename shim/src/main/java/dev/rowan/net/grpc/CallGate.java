@@ -15,9 +15,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Rejects calls while a condition is false, and ends their open streams. Any thread. */
+/**
+ * An interceptor that rejects new calls and closes open streams while a condition is false.
+ * Thread-safe.
+ */
 public final class CallGate implements ServerInterceptor {
-  /** Checks in a row without a leader, after which streams end. etcd's. */
+  /**
+   * The number of consecutive checks without a leader after which streams are closed. etcd uses the
+   * same value.
+   */
   private static final int LEADERLESS_MAX = 3;
 
   private static final Metadata.Key<String> HAS_LEADER =
@@ -29,7 +35,9 @@ public final class CallGate implements ServerInterceptor {
   private final int failedChecksMax;
   private final Set<Stream<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
-  /** Used by the thread that checks. */
+  /**
+   * The number of consecutive failed checks. Accessed only by the thread that calls {@link #check}.
+   */
   private int failedChecks;
 
   private CallGate(
@@ -41,15 +49,18 @@ public final class CallGate implements ServerInterceptor {
   }
 
   /**
-   * Rejects calls with {@code hasleader: true} in their metadata while there is no leader (C-7).
-   * Open streams end later, because their clients must start again: after three checks without a
-   * leader, one check each election timeout.
+   * Returns a gate that rejects calls with {@code hasleader: true} in their metadata while there is
+   * no leader (C-7). Open streams are closed later, because their clients then have to start over.
+   * That happens after three checks without a leader, with one check per election timeout.
    */
   public static CallGate requiringLeader(BooleanSupplier leaderKnown) {
     return new CallGate(CallGate::requiresLeader, leaderKnown, EtcdError.NO_LEADER, LEADERLESS_MAX);
   }
 
-  /** Rejects all calls while it isn't open, and ends their streams at the next check. */
+  /**
+   * Returns a gate that rejects all calls while the condition is false, and closes open streams at
+   * the next check.
+   */
   public static CallGate forAllCalls(BooleanSupplier open, EtcdError rejection) {
     return new CallGate(_ -> true, open, rejection, 1);
   }
@@ -78,7 +89,10 @@ public final class CallGate implements ServerInterceptor {
     return each != null && each.hasNext() && each.next().equals("true");
   }
 
-  /** Checks the condition. One thread calls it at intervals. */
+  /**
+   * Checks the condition, and closes the open streams if it has been false for long enough. Called
+   * periodically by a single thread.
+   */
   public void check() {
     failedChecks = open.getAsBoolean() ? 0 : failedChecks + 1;
     if (failedChecks >= failedChecksMax) {
@@ -86,7 +100,7 @@ public final class CallGate implements ServerInterceptor {
     }
   }
 
-  /** A stream that can be ended while its service sends. */
+  /** A stream that the gate can safely close while its service is still sending. */
   private final class Stream<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private boolean closed;
     private volatile boolean ended;
@@ -133,7 +147,7 @@ public final class CallGate implements ServerInterceptor {
     }
   }
 
-  /** Reports an ended stream to its service as cancelled. */
+  /** A listener that reports a stream closed by the gate to its service as cancelled. */
   private final class Events<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Stream<Q, ?> stream;
 

@@ -5,15 +5,17 @@ import io.grpc.ServerStreamTracer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Observes the calls of a port, for metrics and traces. */
+/** Observes the calls on a port, for metrics and traces. */
 @FunctionalInterface
 public interface CallTracers {
   List<ServerStreamTracer.Factory> factories();
 
-  /** Announces the services. Called before their first call. */
+  /**
+   * Tells the tracers which services will be served. Called before the first call to any of them.
+   */
   default void expect(List<ServerServiceDefinition> services) {}
 
-  /** Combines two observers. */
+  /** Combines these tracers with another set. */
   default CallTracers and(CallTracers other) {
     CallTracers first = this;
     return new CallTracers() {
@@ -30,7 +32,10 @@ public interface CallTracers {
     };
   }
 
-  /** Observes nothing. For calls that are part of an observed call. */
+  /**
+   * Returns an empty set of tracers, for internal calls made on behalf of a call that is already
+   * observed.
+   */
   static CallTracers none() {
     return List::of;
   }

@@ -29,25 +29,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port that clients connect to, with gRPC and HTTP/1.1 on one or several addresses. Calls run
- * on the event loops, so services must not block. Safe for any thread.
+ * The port that clients connect to, which serves gRPC and HTTP/1.1 on one or more addresses. Calls
+ * run on the event loops, so services must not block. Thread-safe.
  */
 public final class ClientPort implements AutoCloseable {
   /**
-   * Bytes that a stream and a connection may send ahead. gRPC's default of 64 KiB slows large pages
-   * down.
+   * The flow control window for each stream and connection. gRPC's default of 64 KiB slows down
+   * large pages of results.
    */
   private static final int FLOW_CONTROL_WINDOW_BYTES = 1024 * 1024;
 
-  /** Bytes of a call's metadata: gRPC's default of 8 KiB, and as much again for long tokens. */
+  /**
+   * The maximum size of a call's metadata: gRPC's default of 8 KiB, plus another 8 KiB for long
+   * tokens.
+   */
   private static final int METADATA_BYTES_MAX = 16 * 1024;
 
-  /** Calls that a connection may start and cancel within {@link #RESETS_SECONDS}. */
+  /**
+   * The maximum number of calls that a connection may start and cancel within {@link
+   * #RESETS_SECONDS}.
+   */
   private static final int RESETS_MAX = 10_000;
 
   private static final int RESETS_SECONDS = 10;
 
-  /** Time until a new connection's protocol must be known, TLS handshake included. */
+  /** The timeout for detecting a new connection's protocol, including the TLS handshake. */
   public static final Duration BEGIN_MAX = Duration.ofSeconds(10);
 
   private static final int CUT_TIMEOUT_SECONDS = 2;
@@ -70,13 +76,13 @@ public final class ClientPort implements AutoCloseable {
 
   private volatile boolean stopped;
 
-  /** Event that tells an HTTP connection to close once its current request is answered. */
+  /** An event that tells an HTTP connection to close after responding to its current request. */
   public record Drain() {}
 
   /**
-   * Creates a port that does not listen yet.
+   * Creates a port that is not listening yet.
    *
-   * @param http serves what is not gRPC
+   * @param http the handlers for all requests other than gRPC
    */
   public ClientPort(PortConfig config, EventLoops loops, CallTracers tracers, HttpHandlers http) {
     this.config = config;
@@ -86,10 +92,11 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /**
-   * Listens on the port's addresses. HTTP is served at once. gRPC clients wait until {@link
-   * #begin}. Called once.
+   * Starts listening on the port's addresses. HTTP is served immediately, while gRPC clients wait
+   * until {@link #begin} is called. Must be called only once.
    *
-   * @throws StartException naming the URL on which the port cannot listen. It then listens on none.
+   * @throws StartException if the port cannot listen on a URL, which the message names. The port
+   *     then listens on no address at all.
    */
   public void listen() throws StartException {
     try {
@@ -106,7 +113,10 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /** Starts a gRPC server for one address, because each address allows its own protocols. */
+  /**
+   * Starts a gRPC server for one address. Each address needs its own server because addresses may
+   * allow different protocols.
+   */
   private void listen(ListenAddress address, List<ServerStreamTracer.Factory> calls)
       throws StartException {
     checkUnix(address);
@@ -137,7 +147,10 @@ public final class ClientPort implements AutoCloseable {
     urls.addAll(address.bound(server.getListenSockets().getFirst()));
   }
 
-  /** Starts to serve gRPC, beginning with the clients that wait. Called once. */
+  /**
+   * Starts serving gRPC, including to the clients that are already waiting. Must be called only
+   * once.
+   */
   public void begin(List<ServerServiceDefinition> services) {
     List<ServerServiceDefinition> all = new ArrayList<>(services);
     all.add(ServerInterceptors.intercept(health.getHealthService(), new HealthRejections()));
@@ -147,11 +160,11 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /**
-   * Serves only HTTP, at further addresses and with the same TLS files and limits, until the port
-   * stops. Must not run at the same time as {@link #stop}.
+   * Serves HTTP only on additional addresses, with the same TLS files and limits, until the port
+   * stops. Must not be called concurrently with {@link #stop}.
    *
    * @return the URLs with their actual ports
-   * @throws StartException naming the URL on which the port cannot listen
+   * @throws StartException if the port cannot listen on a URL, which the message names
    */
   public List<URI> serve(List<URI> elsewhere, HttpHandlers handlers) throws StartException {
     var served = new HttpConnections(handlers);
@@ -208,8 +221,8 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /**
-   * Allows pings on connections without a call. kube-apiserver sends them, and would otherwise lose
-   * its watches.
+   * Configures keepalive pings, and permits them on connections without an active call.
+   * kube-apiserver sends such pings, and would otherwise lose its watches.
    */
   private static void keepAlive(NettyServerBuilder builder, Keepalive keepalive) {
     boolean pings = keepalive.interval().isPositive() && keepalive.timeout().isPositive();
@@ -223,21 +236,23 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /** The URLs that serve gRPC, with their actual ports. */
+  /** Returns the URLs that serve gRPC, with their actual ports. */
   public List<URI> urls() {
     return List.copyOf(urls);
   }
 
-  /** The URLs that serve only HTTP, with their actual ports. */
+  /** Returns the URLs that serve only HTTP, with their actual ports. */
   public List<URI> httpUrls() {
     return List.copyOf(httpUrls);
   }
 
   /**
-   * Accepts no more connections and calls, waits for those that run, and cancels the rest.
+   * Stops accepting connections and calls, waits for in-flight calls, and cancels those that don't
+   * finish in time.
    *
-   * @param grace maximum time for running calls
-   * @param endStreams ends streams that have no end of their own. Runs when no new call can start.
+   * @param grace the maximum time to wait for in-flight calls
+   * @param endStreams closes the streams that would otherwise never finish. Runs once no new call
+   *     can start.
    */
   public void stop(Duration grace, Runnable endStreams) {
     long end = System.nanoTime() + grace.toNanos();
@@ -263,7 +278,10 @@ public final class ClientPort implements AutoCloseable {
     cut();
   }
 
-  /** Stops without waiting for running calls. Does nothing after {@link #stop}. */
+  /**
+   * Stops the port without waiting for in-flight calls. Does nothing if {@link #stop} has already
+   * been called.
+   */
   @Override
   public void close() {
     if (!stopped) {
@@ -284,7 +302,9 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /** Answers health checks of unknown services with the error text of Go's library. */
+  /**
+   * Rejects health checks for unknown services with the same error text as Go's gRPC library (X-6).
+   */
   private static final class HealthRejections implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -301,7 +321,7 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /** An address that serves only HTTP. */
+  /** A listener on an address that serves only HTTP. */
   private static final class HttpListener {
     private final ListenAddress address;
     private final Channel channel;

@@ -10,10 +10,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Rejects a call whose {@code client-api-version} is not UTF-8 (C-7), as etcd does. It reads the
- * raw bytes, because gRPC's own ASCII header replaces invalid ones.
+ * Rejects a call whose {@code client-api-version} is not valid UTF-8 (C-7), as etcd does. The
+ * header is read as raw bytes, because gRPC's own ASCII decoding replaces invalid bytes.
  *
- * <p>Another header that etcd checks, {@code hasleader}, is for the {@link CallGate}.
+ * <p>etcd also checks the {@code hasleader} header, which is handled by {@link CallGate}.
  */
 final class ClientVersionCheck implements ServerInterceptor {
   private static final Metadata.Key<byte[]> VERSION =

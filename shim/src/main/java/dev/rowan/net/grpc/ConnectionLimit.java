@@ -13,17 +13,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes new connections while the process has as many as it can serve. Counts those of all
- * addresses. Safe for any thread.
+ * Closes new connections while the process already has as many as it can serve. Connections to all
+ * addresses count towards the limit. Thread-safe.
  */
 @Sharable
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
-  /** File descriptors reserved for the database and the process itself. etcd's number. */
+  /**
+   * The number of file descriptors reserved for the database and the process itself. etcd reserves
+   * the same number.
+   */
   private static final int RESERVED_FILES = 150;
 
-  /** Heap reserved for a connection: one with a watcher takes 13 KiB, with TLS 18 KiB. */
+  /**
+   * The heap space budgeted per connection. A connection with one watcher uses 13 KiB, or 18 KiB
+   * with TLS.
+   */
   private static final int HEAP_BYTES = 32 * 1024;
 
   private static final int MIN = 64;
@@ -36,7 +42,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     this.max = max;
   }
 
-  /** The limit that file descriptors and heap allow. */
+  /** Returns the highest limit that the process's file descriptors and heap allow. */
   static ConnectionLimit ofProcess() {
     long max = Runtime.getRuntime().maxMemory() / HEAP_BYTES;
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {

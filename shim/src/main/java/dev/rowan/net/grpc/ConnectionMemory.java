@@ -11,32 +11,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Memory that one gRPC connection takes: open streams, incomplete messages, and answers that the
- * client has not read. The server cannot reject this memory when it is needed, since an answer must
- * be kept until its client reads it. Instead, when all connections together hold too much, the one
- * that holds the most is cut. A client that reads its answers holds little.
+ * Tracks the memory that one gRPC connection uses for open streams, incomplete messages, and
+ * responses that the client has not read. The server cannot refuse to allocate this memory, because
+ * a response must be retained until its client reads it. Instead, when all connections together use
+ * too much, the connection that uses the most is closed. A client that reads its responses uses
+ * little memory.
  *
- * <p>Example: with a limit of 1 GiB, a client may leave an answer of 900 MiB unread. When other
- * clients then need 130 MiB, that client is cut, and the others are not.
+ * <p>For example, with a limit of 1 GiB, a client may leave a 900 MiB response unread. If other
+ * clients then need 130 MiB, that client is disconnected, and the other clients are not.
  *
- * <p>Belongs to the connection's event loop. Other threads only read how much it holds. The total
- * of all connections is updated in steps, so that a small call needs no write to shared memory.
+ * <p>Confined to the connection's event loop; other threads only read its usage. The total for all
+ * connections is updated in coarse steps, so that a small call doesn't have to write to shared
+ * memory.
  */
 final class ConnectionMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionMemory.class);
 
-  /** Bytes from which an answer, or a frame of one, is always counted. */
+  /** The size at or above which a response, or a frame of a response, is always counted. */
   static final int LARGE_BYTES = 4 * 1024;
 
-  /** Bytes by which the total may be wrong for each connection. */
+  /** The maximum error in the total, in bytes per connection. */
   private static final int STEP_BYTES = 16 * 1024;
 
-  /** The attribute of a call that holds its connection's memory. */
+  /** The call attribute that refers to the memory tracker of the call's connection. */
   static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("rowan.memory");
 
   /**
-   * Connections may hold the heap's size divided by this. Netty's buffers may take as much as the
-   * heap.
+   * All connections together may use the heap size divided by this number. Netty's buffers can grow
+   * as large as the heap.
    */
   private static final int HEAP_PART = 2;
 
@@ -45,8 +47,8 @@ final class ConnectionMemory {
   private final AtomicBoolean cut = new AtomicBoolean();
 
   /**
-   * Bytes of answers made in the current turn of the event loop. They are not in {@link #bytes}
-   * yet.
+   * The size of the responses created in the current iteration of the event loop, which are not
+   * included in {@link #bytes} yet.
    */
   private final AtomicLong made = new AtomicLong();
 
@@ -59,7 +61,7 @@ final class ConnectionMemory {
     this.channel = channel;
   }
 
-  /** Adds bytes, or removes them if negative. */
+  /** Adds bytes to the usage, or subtracts them if the number is negative. */
   void add(long more) {
     if (closed) {
       return;
@@ -71,9 +73,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Counts an answer before gRPC gets it. gRPC passes answers to the connection only after the
-   * event loop has handled all requests that arrived, and a single read may bring thousands. Safe
-   * for any thread.
+   * Accounts for a response before it is passed to gRPC. This is needed because gRPC writes
+   * responses to the connection only after the event loop has handled all received requests, and a
+   * single read may deliver thousands of them. May be called from any thread.
    */
   void making(int answerBytes) {
     limit.changed(answerBytes);
@@ -86,7 +88,10 @@ final class ConnectionMemory {
     }
   }
 
-  /** Whether the connection is being cut, so that work for it is useless. Safe for any thread. */
+  /**
+   * Returns whether the connection is being forcibly closed, so that further work for it would be
+   * wasted. May be called from any thread.
+   */
   boolean isCut() {
     return cut.get();
   }
@@ -116,11 +121,11 @@ final class ConnectionMemory {
         .addKeyValue("client", channel.remoteAddress())
         .addKeyValue("bytes", holds())
         .log("cut the connection that holds the most memory: there is too little left");
-    // Bypasses gRPC's handlers, which would wait for calls to end.
+    // Close the channel directly, because gRPC's handlers would wait for the calls to finish.
     channel.eventLoop().execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
   }
 
-  /** The limit for all connections of a port together. Safe for any thread. */
+  /** The combined memory limit for all connections of a port. Thread-safe. */
   static final class Limit {
     private final Set<ConnectionMemory> connections = ConcurrentHashMap.newKeySet();
     private final AtomicLong held = new AtomicLong();
@@ -135,7 +140,7 @@ final class ConnectionMemory {
       return new Limit(Runtime.getRuntime().maxMemory() / HEAP_PART);
     }
 
-    /** Counts a connection until it is closed. */
+    /** Starts tracking a connection's memory until the connection is closed. */
     ConnectionMemory of(Channel channel) {
       var memory = new ConnectionMemory(this, channel);
       connections.add(memory);
@@ -160,7 +165,7 @@ final class ConnectionMemory {
       }
     }
 
-    /** Bytes that all connections hold. */
+    /** Returns the number of bytes that all connections use. */
     long held() {
       return held.get();
     }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * The protocols that one listening address accepts.
  *
  * @param plain whether connections without TLS are allowed
- * @param tls for connections with TLS; null if they are not allowed
- * @param held gRPC connections that wait for the services
- * @param http for HTTP/1.1 connections; null if they are not allowed
- * @param beginMax time until a connection's protocol must be known, TLS handshake included
+ * @param tls the contexts for TLS connections, or null if TLS is not allowed
+ * @param held the gRPC connections that are waiting for the services to start
+ * @param http the handler for HTTP/1.1 connections, or null if they are not allowed
+ * @param beginMax the timeout for detecting a connection's protocol, including the TLS handshake
  */
 record ConnectionSetup(
     boolean plain,
@@ -21,7 +21,10 @@ record ConnectionSetup(
     HeldConnections held,
     @Nullable HttpConnections http,
     Duration beginMax) {
-  /** The first handler of a new connection. It finds out the protocol and then replaces itself. */
+  /**
+   * Returns the first handler for a new connection, which detects the protocol and then replaces
+   * itself.
+   */
   ChannelHandler begin(@Nullable GrpcConnection grpc) {
     return tls != null ? new TlsDetection(this, tls, grpc) : protocol(grpc, false);
   }

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a connection's protocol by its first bytes, and then leaves the pipeline. Closes the
- * connection if the bytes do not arrive in time. Keeps gRPC's own events until gRPC's handler is
- * installed.
+ * Detects a connection's protocol from its first bytes, and then removes itself from the pipeline.
+ * Closes the connection if those bytes do not arrive in time. gRPC's own events are held back until
+ * gRPC's handler is installed.
  */
 abstract class Detection extends ByteToMessageDecoder {
   final ConnectionSetup setup;
@@ -33,7 +33,10 @@ abstract class Detection extends ByteToMessageDecoder {
     stopTimer();
   }
 
-  /** Lets the connection wait, because its protocol is known but not served yet. */
+  /**
+   * Cancels the detection timeout, so that a connection whose protocol is known can wait until that
+   * protocol is served.
+   */
   final void stopTimer() {
     if (tooLate != null) {
       tooLate.cancel(false);
@@ -47,7 +50,10 @@ abstract class Detection extends ByteToMessageDecoder {
     }
   }
 
-  /** If closing fails, the connection is closed already. */
+  /**
+   * Closes the connection. The result is ignored, because closing fails only if the connection is
+   * already closed.
+   */
   static void close(ChannelHandlerContext ctx) {
     var _ = ctx.close();
   }

@@ -27,20 +27,20 @@ class KeyNamesTest {
     "services.serving.knative.dev/web, shop, /registry/serving.knative.dev/services/shop/web",
     "widgets.example.com/default/a, '', /registry/example.com/widgets/default/a"
   })
-  void objectsOfKubernetesHaveTheirNamesOfKubectl(String text, String namespace, String key) {
+  void kubectlStyleNamesResolveToRegistryKeys(String text, String namespace, String key) {
     assertThat(meanings(text, namespace)).extracting(KeyNames.Keys::name).startsWith(text, key);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/tenant1", "tenant1", "/tenant1/"})
-  void anotherPrefixReplacesTheRegistry(String prefix) {
+  void customEtcdPrefixReplacesRegistryPrefix(String prefix) {
     assertThat(new KeyNames("cm/a", "", prefix).meanings(false))
         .extracting(KeyNames.Keys::name)
         .containsExactly("cm/a", "/tenant1/configmaps/a", "/tenant1/configmaps/default/a");
   }
 
   @Test
-  void aSlashAtTheEndMakesAPrefix() {
+  void nameWithTrailingSlashIsTreatedAsPrefix() {
     assertThat(meanings("/a/", "")).noneMatch(KeyNames.Keys::single).hasSize(1);
     assertThat(meanings("/a", "")).allMatch(KeyNames.Keys::single).hasSize(1);
     assertThat(meanings("", "").getFirst().name()).isEqualTo("/registry/");

@@ -9,7 +9,10 @@ import dev.rowan.proto.rowanpb.HistoryRow;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Any key and text can be printed and compared, and none controls the terminal. */
+/**
+ * Checks that arbitrary keys and values can be printed and compared without emitting terminal
+ * control characters.
+ */
 class RowPrinterFuzzTest extends FuzzContract {
   private static final String YAML =
       "apiVersion: v1\n\"a\\e\": &a [{name: \"\\u202e\\r\"}, 1.5, {}]\nb: *a\n";

@@ -31,9 +31,12 @@ class RowPrinterTest {
     return String.join("", lines);
   }
 
-  /** YAML's escapes become characters when a value is read. */
+  /**
+   * Parsing a value turns YAML escape sequences into real control characters, so they must be
+   * escaped again.
+   */
   @Test
-  void noValueControlsTheTerminal() {
+  void controlCharactersInValueDiffsAreEscaped() {
     String printed =
         changes(row("a", 3, "\"x\\e\": \"\\e[2J\\nb\"\n"), row("a", 2, "\"x\\e\": old\n"));
 
@@ -41,14 +44,14 @@ class RowPrinterTest {
   }
 
   @Test
-  void jsonHasNoControlCharacters() {
+  void jsonOutputEscapesControlCharacters() {
     new RowPrinter.JsonLines(lines::add).print(row("a", 2, "\u009b2J\u001b"));
 
     assertThat(lines.getFirst()).contains("\"\\u009b2J\\u001b\"");
   }
 
   @Test
-  void noKeyLeavesItsLine() {
+  void lineBreaksInKeysAreEscaped() {
     HistoryRow row = row("a\nkind: Pod\u2028b\u001b", 2, "text");
     new RowPrinter.Documents(lines::add, true, false).print(row);
     RowPrinter.Table.of(lines::add).print(row);
@@ -58,7 +61,7 @@ class RowPrinterTest {
   }
 
   @Test
-  void aRedirectedTextKeepsItsLineEndingsAndNoOtherControlCharacter() {
+  void redirectedOutputKeepsCrLfButEscapesOtherControlCharacters() {
     HistoryRow row = row("a", 2, "one\r\ntwo\rfake\u202e\r\n");
     new RowPrinter.Documents(lines::add, false, true).print(row);
     new RowPrinter.Documents(lines::add, false, false).print(row);
@@ -69,7 +72,7 @@ class RowPrinterTest {
   }
 
   @Test
-  void timesAreThoseOfTheStore() {
+  void timestampsIncludeMillisecondsUnlessZero() {
     RowPrinter table = RowPrinter.Table.of(lines::add);
     HistoryRow row = row("a", 2, "text");
     table.print(row.toBuilder().setTimeMs(1_798_087_552_700L).build());
@@ -83,7 +86,7 @@ class RowPrinterTest {
   }
 
   @Test
-  void bytesThatAreNoTextAreEscaped() {
+  void nonUtf8KeyBytesAreEscaped() {
     ByteString key = ByteString.copyFrom(new byte[] {'/', (byte) 0xff});
     HistoryRow row =
         HistoryRow.newBuilder().setKv(KeyValue.newBuilder().setKey(key)).setText("text").build();
@@ -93,7 +96,7 @@ class RowPrinterTest {
   }
 
   @Test
-  void aChangedSecretMayDifferInWhatIsHidden() {
+  void diffOfSecretNotesThatHiddenValuesMayDiffer() {
     HistoryRow newer = row("a", 3, "same").toBuilder().setHidden(true).build();
 
     assertThat(changes(newer, row("a", 2, "same")))

@@ -17,7 +17,7 @@ class LagTest {
   }
 
   @Test
-  void aCopyWithTheLastAnswerHasNoLag() {
+  void mirrorAtLastPolledRevisionHasNoLag() {
     answerAt(1, 10);
     now = Duration.ofSeconds(2);
 
@@ -26,7 +26,7 @@ class LagTest {
   }
 
   @Test
-  void theLagIsTheAgeOfTheOldestAnswerThatTheCopyLacks() {
+  void timeLagIsAgeOfOldestSampleNotYetReached() {
     answerAt(1, 20);
     answerAt(2, 30);
     answerAt(5, 40);
@@ -39,7 +39,7 @@ class LagTest {
   }
 
   @Test
-  void aSilentSourceCountsFromTheFirstQuestionWithoutAnAnswer() {
+  void lagOfUnresponsiveSourceIsMeasuredFromFirstUnansweredPoll() {
     answerAt(1, 10);
     now = Duration.ofSeconds(2);
     lag.asked();

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Renewals at a member that holds up a stream at an expired lease, as etcd does. */
+/**
+ * Tests renewals against a fake member that, like etcd, blocks a stream when an expired lease is
+ * renewed on it.
+ */
 class RenewalsTest {
   private static final long EXPIRED = 8;
 
@@ -112,7 +115,7 @@ class RenewalsTest {
   }
 
   @Test
-  void expiredLeaseOfOneClientDoesNotHoldUpAnother() {
+  void expiredLeaseOfOneClientDoesNotBlockOtherClients() {
     try (var stalled = Context.ROOT.withCancellation();
         var healthy = Context.ROOT.withCancellation()) {
       var blocked = renew(stalled, EXPIRED);
@@ -125,7 +128,7 @@ class RenewalsTest {
   }
 
   @Test
-  void streamIsReusedUntilItsClientLeaves() {
+  void streamIsReusedUntilClientDisconnects() {
     try (var client = Context.ROOT.withCancellation()) {
       var _ = renew(client, 1).join();
       var _ = renew(client, 1).join();
@@ -136,7 +139,7 @@ class RenewalsTest {
   }
 
   @Test
-  void anotherConnectionOpensWhenOneIsFull() {
+  void newConnectionIsOpenedWhenStreamLimitIsReached() {
     try (var all = Context.ROOT.withCancellation()) {
       for (int i = 0; i <= RenewalConnections.STREAMS_MAX; i++) {
         var _ = renew(all.withCancellation(), 1).join();
@@ -148,7 +151,7 @@ class RenewalsTest {
 
   @ParameterizedTest
   @CsvSource({"false, 2", "true, 1"})
-  void connectionIsReplacedIfItsProbeGetsNoAnswer(boolean answers, int connected) {
+  void connectionIsReplacedIfItsProbeFails(boolean answers, int connected) {
     try (var stalled = Context.ROOT.withCancellation();
         var other = Context.ROOT.withCancellation()) {
       var waiting = renew(stalled, EXPIRED);
@@ -164,7 +167,7 @@ class RenewalsTest {
   }
 
   @Test
-  void connectionsKeepFailingIfTwoNewOnesInARowGetNoAnswer() {
+  void twoConsecutiveFailedNewConnectionsAreReportedAsFailing() {
     Iterator<Boolean> answers = List.of(false, true, false, false, false).iterator();
     Function<LiveEtcd, CompletableFuture<Boolean>> probe =
         _ -> CompletableFuture.completedFuture(answers.next());
@@ -175,7 +178,8 @@ class RenewalsTest {
       var _ = renewals.connections.reserve();
       failing.add(renewals.connections.keepFailing());
       if (i == 1) {
-        renewals.connections.check(probe); // the proven connection fails, which doesn't count
+        // The failure of a connection that has passed a probe isn't counted.
+        renewals.connections.check(probe);
       }
     }
 
@@ -183,7 +187,7 @@ class RenewalsTest {
   }
 
   @Test
-  void membersFirstConnectionCarriesRenewalsWhileNewOnesFail() {
+  void renewalsFallBackToFirstConnectionWhileNewOnesFail() {
     assertThatThrownBy(() -> fallback.range(RangeRequest.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED");
     renewals.connections.check(_ -> CompletableFuture.completedFuture(false));
@@ -197,7 +201,7 @@ class RenewalsTest {
   }
 
   @Test
-  void memberThatWasGivenUpOpensNoConnection() {
+  void noNewConnectionIsOpenedToDroppedMember() {
     renewals.connections.openNoMore();
 
     assertThat(renew(Context.ROOT, 1)).isCompletedExceptionally();

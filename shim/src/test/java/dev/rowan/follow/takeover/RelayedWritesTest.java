@@ -10,14 +10,14 @@ class RelayedWritesTest {
   private final RelayedWrites relayed = new RelayedWrites(Clock.SYSTEM);
 
   @Test
-  void aSpanHasOneBitForEachOfItsRevisions() {
+  void betweenSetsOneBitPerRelayedRevisionInRange() {
     LongStream.of(9, 4, 5, 12, 13).forEach(relayed::add);
 
     assertThat(relayed.between(5, 12).stream()).containsExactly(0, 4, 7);
   }
 
   @Test
-  void onlyRevisionsFromLongAgoAreForgotten() {
+  void oldRevisionsAreDiscardedAndRecentOnesRetained() {
     long large = 5_000_000_000L;
     LongStream.of(7, large, large - 1, large + 8_000_000, large + 9_000_000, 8)
         .forEach(relayed::add);
